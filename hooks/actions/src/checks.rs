@@ -2,7 +2,7 @@
 
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use midships_client_kubernetes::fields::has_condition;
-use midships_client_kubernetes::{Refusal, nodes};
+use midships_client_kubernetes::{UserFacingError, nodes};
 use midships_engine::journal::Journal;
 use midships_engine::step::Problem;
 use midships_engine::world::StoredJournal;
@@ -72,8 +72,8 @@ pub fn upgrade_in_progress(full_name: &str) -> Problem {
     )
 }
 
-pub(crate) fn conflict(problem: &Problem) -> Refusal {
-    Refusal::conflict(format!(
+pub(crate) fn conflict(problem: &Problem) -> UserFacingError {
+    UserFacingError::conflict(format!(
         "{}: {}; {}",
         problem.object, problem.why, problem.remedy
     ))

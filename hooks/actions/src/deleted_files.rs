@@ -12,7 +12,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use midships_client_kubernetes::caller::Result;
 use midships_client_kubernetes::fields::{component_of, data_mount, has_condition};
-use midships_client_kubernetes::{Client, Refusal};
+use midships_client_kubernetes::{Client, UserFacingError};
 
 use crate::stop_risk::StopRisk;
 
@@ -56,7 +56,6 @@ pub async fn find(client: &Client, pod: &Pod) -> Option<BTreeSet<String>> {
 
 /// Returns those of `files` that are still open a moment later, or `None` if the exec into the pod
 /// fails. A server may delete a file just before it closes it.
-#[doc(hidden)]
 pub async fn confirm(
     client: &Client,
     pod: &Pod,
@@ -71,7 +70,6 @@ pub async fn confirm(
 
 /// Checks whether stopping a pod would lose a deleted data file. The outer `None` means that the
 /// exec failed.
-#[doc(hidden)]
 #[allow(clippy::option_option, reason = "silence is not the absence of a risk")]
 pub async fn stop_risk(client: &Client, pod: &Pod) -> Option<Option<StopRisk>> {
     let is_server = matches!(
@@ -107,7 +105,7 @@ pub(crate) async fn save_redis(client: &Client, pods: &[Pod]) -> Result<()> {
         if is_written && find(client, &pod).await.is_some_and(|files| files.is_empty()) {
             return Ok(());
         }
-        Err(Refusal::conflict(format!(
+        Err(UserFacingError::conflict(format!(
             "pod {}: its AOF was deleted and has not been written again, so its data is only in memory; do not restart it, and run `doctor`",
             pod.name_any()
         )))

@@ -9,7 +9,7 @@ use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use kube::{Resource, ResourceExt};
 use midships_client_kubernetes::caller::Result;
 use midships_client_kubernetes::fields::component_of;
-use midships_client_kubernetes::{Apply, Client, DynApi, Refusal, ReleaseRef};
+use midships_client_kubernetes::{ApplyMode, Client, DynApi, ReleaseRef, UserFacingError};
 use midships_model::charts;
 use midships_model::desired::DesiredRelease;
 use midships_model::input::HookInput;
@@ -26,7 +26,6 @@ const RBAC: &str = "rbac.authorization.k8s.io";
 /// Something that a user can ask for.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Action {
     /// Run the post-upgrade Job again.
     Reconcile,
@@ -101,17 +100,17 @@ async fn launch(
     );
     match (action, targets.first()) {
         (Action::Reconcile | Action::Rebalance | Action::RecoverControllers, Some(_)) => {
-            return Err(Refusal::conflict(
+            return Err(UserFacingError::conflict(
                 "pod: this action applies to the whole release; omit it",
             ));
         }
         (Action::Rebuild, None) => {
-            return Err(Refusal::conflict(
+            return Err(UserFacingError::conflict(
                 "pod: name the pod whose volume is replaced",
             ));
         }
         (Action::Rebalance, _) if !product.is_some_and(|product| product.has_queue_leaders) => {
-            return Err(Refusal::conflict(
+            return Err(UserFacingError::conflict(
                 "only RabbitMQ has queue leaders to rebalance; use `switchover`",
             ));
         }
@@ -167,7 +166,7 @@ async fn create_job_with(
     arguments: Vec<String>,
     (need, rules): ExtraRbacRules,
 ) -> Result<String> {
-    let explain = |refusal: Refusal| Refusal {
+    let explain = |refusal: UserFacingError| UserFacingError {
         detail: format!("{need} and to create Roles and RoleBindings: {refusal}"),
         ..refusal
     };
@@ -205,7 +204,7 @@ fn rebuild_rules(pods: &BTreeSet<String>, probe: Option<String>) -> ExtraRbacRul
 
 fn recovery_rules(release: &DesiredRelease<Value>, pods: &[Pod]) -> Result<ExtraRbacRules> {
     if !release.view().controllers().enabled() {
-        return Err(Refusal::conflict(
+        return Err(UserFacingError::conflict(
             "this release has no RocketMQ controllers; use `reconcile` to repair it",
         ));
     }
@@ -216,7 +215,7 @@ fn recovery_rules(release: &DesiredRelease<Value>, pods: &[Pod]) -> Result<Extra
     // Refuse if there is no broker pod, because an RBAC rule with empty `resourceNames` would cover
     // every pod of the namespace.
     if names.is_empty() {
-        return Err(Refusal::conflict(
+        return Err(UserFacingError::conflict(
             "no broker pod exists; start the brokers first",
         ));
     }
@@ -248,14 +247,14 @@ pub fn start_task<'a>(
 
 fn client(api: &dyn DynApi, place: &ReleaseRef) -> Result<Client> {
     api.client(&place.namespace)
-        .ok_or_else(|| Refusal::unusable("this connection cannot start Jobs"))
+        .ok_or_else(|| UserFacingError::unusable("this connection cannot start Jobs"))
 }
 
 async fn create_job(client: &Client, place: &ReleaseRef, arguments: Vec<String>) -> Result<Job> {
     let cron_job = format!("{}-after", place.full_name);
     let job = client.start_resumable_job(&cron_job, arguments).await?;
     job.ok_or_else(|| {
-        Refusal::absent(format!(
+        UserFacingError::absent(format!(
             "CronJob {cron_job} does not exist; deploy the release again"
         ))
     })
@@ -265,13 +264,13 @@ async fn create_job(client: &Client, place: &ReleaseRef, arguments: Vec<String>)
 /// message and the required minor version.
 fn check_release(applied: &HookInput, needed: Option<(&str, u32)>) -> Result<()> {
     if applied.rendering.is_stopped() {
-        return Err(Refusal::conflict(
+        return Err(UserFacingError::conflict(
             "the release is stopped; set `stopped` to false and deploy it first",
         ));
     }
     match needed {
         Some((what, minor)) if !applied.desired.has_hook_since(minor) => {
-            Err(Refusal::conflict(format!(
+            Err(UserFacingError::conflict(format!(
                 "{what} the chart and the hook image of version 0.{minor}.0 or later; upgrade the release first"
             )))
         }
@@ -287,7 +286,7 @@ async fn claim_arguments(client: &Client, pods: &BTreeSet<String>) -> Result<Vec
             .get::<PersistentVolumeClaim>(&format!("data-{pod}"))
             .await?;
         let claim = claim.ok_or_else(|| {
-            Refusal::conflict(format!("pod {pod} has no PVC to replace; use `restart`"))
+            UserFacingError::conflict(format!("pod {pod} has no PVC to replace; use `restart`"))
         })?;
         arguments.push(format!("--claim={}", claim.uid().unwrap_or_default()));
     }
@@ -336,7 +335,7 @@ fn find_pod<'a>(pods: &'a [Pod], place: &ReleaseRef, name: &str) -> Result<&'a P
         .find(|pod| names.contains(&pod.name_any()))
         .ok_or_else(|| {
             let known: Vec<_> = pods.iter().take(12).map(ResourceExt::name_any).collect();
-            Refusal::absent(format!(
+            UserFacingError::absent(format!(
                 "pod {name} is not part of this release; its pods include {}",
                 known.join(", ")
             ))
@@ -381,7 +380,7 @@ async fn grantable_rules(client: &Client, account: &str, rules: Value) -> Result
     for rules in fallback_rule_sets(rules) {
         let api = client.resources::<Role>().cast::<Value>();
         granted = api
-            .apply(role(&metadata, &rules), Apply::DryRun)
+            .apply(role(&metadata, &rules), ApplyMode::DryRun)
             .await
             .map(|_| rules);
         if granted.is_ok() {
@@ -392,7 +391,7 @@ async fn grantable_rules(client: &Client, account: &str, rules: Value) -> Result
     match bindings
         .apply(
             binding(&metadata, account, client.namespace()),
-            Apply::DryRun,
+            ApplyMode::DryRun,
         )
         .await
     {
@@ -412,12 +411,12 @@ async fn grant_rules(
     rules: &Value,
 ) -> Result<()> {
     let api = client.resources::<Role>().cast::<Value>();
-    api.apply(role(metadata, rules), Apply::Normal).await?;
+    api.apply(role(metadata, rules), ApplyMode::Normal).await?;
     let bindings = client.resources::<RoleBinding>().cast::<Value>();
     bindings
         .apply(
             binding(metadata, account, client.namespace()),
-            Apply::Normal,
+            ApplyMode::Normal,
         )
         .await?;
     Ok(())

@@ -20,7 +20,6 @@ pub mod rabbitmq;
 pub mod redis;
 pub mod restart;
 pub mod rocketmq;
-#[doc(hidden)]
 pub mod stop_risk;
 pub mod successors;
 pub mod write;

@@ -9,7 +9,7 @@ use kube::{Resource, ResourceExt};
 use midships_client_kubernetes::caller::Result;
 use midships_client_kubernetes::fields::main_container;
 use midships_client_kubernetes::logs::ContainerLog;
-use midships_client_kubernetes::{Client, Refusal};
+use midships_client_kubernetes::{Client, UserFacingError};
 use midships_model::charts;
 
 /// The time limit for the test pod. Its checks wait up to a minute for a server that has just
@@ -19,15 +19,12 @@ const POLL: Duration = Duration::from_millis(500);
 
 /// The result of the `helm test` check, which writes to the servers and reads the data back.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct HelmTestResult {
     /// Whether every write was read back.
     pub has_passed: bool,
     /// The last lines of the check pod's log.
     pub lines: Vec<String>,
 }
-
-pub use self::HelmTestResult as Probe;
 
 /// Runs the check, and deletes its pod.
 ///
@@ -37,7 +34,7 @@ pub async fn run(client: &Client, full_name: &str, chart: &str) -> Result<HelmTe
     let name = format!("{full_name}-after");
     let template: CronJob = client.resources().get(&name).await?;
     let pod = pod_of(&template, full_name, chart).ok_or_else(|| {
-        Refusal::unusable(format!("CronJob {name} has no post-upgrade container"))
+        UserFacingError::unusable(format!("CronJob {name} has no post-upgrade container"))
     })?;
     let pod = client.resources().create(&pod).await?;
     let result = outcome(client, &pod.name_any()).await;
@@ -100,7 +97,7 @@ async fn outcome(client: &Client, name: &str) -> Result<HelmTestResult> {
             });
         }
         if started.elapsed() > LIMIT {
-            return Err(Refusal::unusable(format!(
+            return Err(UserFacingError::unusable(format!(
                 "pod {name} did not finish within {} s; the namespace's Events give the reason",
                 LIMIT.as_secs()
             )));

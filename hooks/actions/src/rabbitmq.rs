@@ -2,10 +2,10 @@
 
 use futures::future::LocalBoxFuture;
 use midships_answers::printable;
-use midships_client_kubernetes::Refusal;
+use midships_client_kubernetes::UserFacingError;
 use midships_client_kubernetes::caller::Result;
 use midships_client_rabbitmq::{Client, Error, Queue, QueueType};
-use midships_questions_rabbitmq::Scope;
+use midships_questions_rabbitmq::TargetNodes;
 use midships_questions_rabbitmq::queues::responsive;
 use serde_json::{Value, json};
 
@@ -13,7 +13,6 @@ use crate::write::Preview;
 
 /// A change to RabbitMQ that takes a single management API request.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub enum Intervention<'a> {
     /// Close the connection with this name.
     Close(&'a str),
@@ -28,7 +27,7 @@ impl<'a> Intervention<'a> {
     pub fn preview(
         self,
         client: &'a Client,
-        scope: &'a Scope,
+        scope: &'a TargetNodes,
     ) -> LocalBoxFuture<'a, Result<Preview>> {
         Box::pin(async move {
             let address = address(client, scope).await?;
@@ -54,7 +53,11 @@ impl<'a> Intervention<'a> {
 
     /// Closes the connection or purges the queue, and returns a message for the user.
     #[must_use]
-    pub fn apply(self, client: &'a Client, scope: &'a Scope) -> LocalBoxFuture<'a, Result<String>> {
+    pub fn apply(
+        self,
+        client: &'a Client,
+        scope: &'a TargetNodes,
+    ) -> LocalBoxFuture<'a, Result<String>> {
         Box::pin(async move {
             let address = address(client, scope).await?;
             let write = async {
@@ -80,16 +83,16 @@ impl<'a> Intervention<'a> {
     }
 }
 
-async fn address<'a>(client: &Client, scope: &'a Scope) -> Result<&'a str> {
+async fn address<'a>(client: &Client, scope: &'a TargetNodes) -> Result<&'a str> {
     let found = responsive(client, &scope.endpoints).await;
     Ok(&found
-        .map_err(|problem| Refusal::unusable(problem.to_string()))?
+        .map_err(|problem| UserFacingError::unusable(problem.to_string()))?
         .0
         .address)
 }
 
-fn failed(error: &Error) -> Refusal {
-    Refusal::unusable(printable(format!("RabbitMQ: {error}")))
+fn failed(error: &Error) -> UserFacingError {
+    UserFacingError::unusable(printable(format!("RabbitMQ: {error}")))
 }
 
 async fn preview_close(client: &Client, address: &str, name: &str) -> Result<Preview> {
@@ -100,7 +103,7 @@ async fn preview_close(client: &Client, address: &str, name: &str) -> Result<Pre
         Ok(connection) if connection["name"] == name => connection,
         Err(error) if error.status() != Some(404) => return Err(failed(&error)),
         _ => {
-            return Err(Refusal::absent(format!(
+            return Err(UserFacingError::absent(format!(
                 "--name: connection \"{}\" was not found; pass a name from `rabbitmq connections`, in quotes",
                 printable(name)
             )));
@@ -127,7 +130,7 @@ async fn preview_close(client: &Client, address: &str, name: &str) -> Result<Pre
 
 fn preview_purge(vhost: &str, name: &str, found: Option<Queue>) -> Result<Preview> {
     let object = printable(format!("queue \"{name}\" in vhost \"{vhost}\""));
-    let refuse = |why: &str| Refusal::conflict(format!("--queue: {object} {why}"));
+    let refuse = |why: &str| UserFacingError::conflict(format!("--queue: {object} {why}"));
     let queue = found.ok_or_else(|| {
         refuse("was not found or does not respond; check it with `rabbitmq queues`")
     })?;

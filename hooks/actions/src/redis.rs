@@ -12,7 +12,7 @@ use futures::future::{LocalBoxFuture, join_all};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use midships_answers::{Column, printable, table};
-use midships_client_kubernetes::Refusal;
+use midships_client_kubernetes::UserFacingError;
 use midships_client_kubernetes::caller::Result;
 use midships_client_kubernetes::fields::component_of;
 use midships_client_redis::connection::add;
@@ -32,7 +32,6 @@ const SHOWN: usize = 30;
 
 /// The kind of Redis activity to stop.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub enum Intervention {
     /// Close the client connections that match the selector.
     KillClient(ClientSelector),
@@ -44,7 +43,6 @@ pub enum Intervention {
 
 /// Selects connections. All fields that are set must match.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct ClientSelector {
     /// The client's `IP` or `IP:PORT`.
     pub address: Option<String>,
@@ -53,9 +51,6 @@ pub struct ClientSelector {
     /// The ACL user.
     pub user: Option<String>,
 }
-
-/// The former name of [`ClientSelector`].
-pub use self::ClientSelector as Selector;
 
 impl ClientSelector {
     fn matches(&self, client: &ClientConnection) -> bool {
@@ -90,9 +85,6 @@ pub struct ProtectedClients {
     jobs: BTreeSet<IpAddr>,
     terminating: BTreeSet<String>,
 }
-
-/// The former name of [`ProtectedClients`].
-pub use self::ProtectedClients as Protection;
 
 impl ProtectedClients {
     /// Protects the connections of Sentinels, and of all processes in the release's `pods`.
@@ -132,7 +124,6 @@ impl ProtectedClients {
     }
 
     /// Protects only what no operator may end: replication links, and the pause of a switchover.
-    #[doc(hidden)]
     #[must_use]
     pub fn essential(self) -> Self {
         Self {
@@ -193,9 +184,6 @@ pub struct InterventionPlan {
     /// One message for each server or connection that is skipped, with the reason.
     skipped: Vec<String>,
 }
-
-/// The former name of [`InterventionPlan`].
-pub use self::InterventionPlan as Plan;
 
 /// Opens a new connection to a server.
 pub type Connect<'a> = &'a dyn Fn(&'a str) -> LocalBoxFuture<'a, Result<Connection, CallError>>;
@@ -380,7 +368,7 @@ impl InterventionPlan {
             .map(|why| format!("skipped: {why}"))
             .collect();
         if targets.is_empty() && !skipped.is_empty() {
-            return Err(Refusal::conflict(format!(
+            return Err(UserFacingError::conflict(format!(
                 "nothing can be changed\n{}",
                 skipped.join("\n")
             )));
@@ -446,7 +434,7 @@ impl InterventionPlan {
             if failures.is_empty() {
                 return Ok(result);
             }
-            Err(Refusal::unusable(format!(
+            Err(UserFacingError::unusable(format!(
                 "{}\n{result}",
                 failures.join("\n")
             )))

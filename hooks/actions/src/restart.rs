@@ -10,7 +10,9 @@ use kube::ResourceExt;
 use midships_client_kubernetes::caller::{DynApi, Result};
 use midships_client_kubernetes::fields::{component_of, has_condition};
 use midships_client_kubernetes::objects::{CLUSTER_LABEL, RESTART_ANNOTATION};
-use midships_client_kubernetes::{Client, Refusal, ReleaseRef, ResourceApi, Store};
+use midships_client_kubernetes::{
+    Client, JournalAndLeaseStore, ReleaseRef, ResourceApi, UserFacingError,
+};
 use midships_engine::step::Problem;
 use midships_engine::world::StoreFault;
 use midships_model::desired::DesiredRelease;
@@ -29,7 +31,7 @@ pub(crate) async fn check(client: &Client, place: &ReleaseRef, pods: &[Pod]) -> 
     if let Some(pod) = doomed_pod(pods, &claims) {
         return Err(conflict(&doomed_volume(pod)));
     }
-    let journal = match Store::new(client.clone(), &place.full_name)
+    let journal = match JournalAndLeaseStore::new(client.clone(), &place.full_name)
         .read_journal()
         .await
     {
@@ -40,7 +42,7 @@ pub(crate) async fn check(client: &Client, place: &ReleaseRef, pods: &[Pod]) -> 
                 StoreFault::Forbidden { why } | StoreFault::Unanswered { why } => why,
                 _ => "the request was interrupted".to_owned(),
             };
-            return Err(Refusal::conflict(format!(
+            return Err(UserFacingError::conflict(format!(
                 "an operation may be unfinished, because the journal cannot be read: {why}; fix that, and try again"
             )));
         }
@@ -97,7 +99,7 @@ pub(crate) async fn request(
     pods: &[Pod],
 ) -> Result<()> {
     if let Some(why) = refusal(&release.chart, &release.values) {
-        return Err(Refusal::conflict(why));
+        return Err(UserFacingError::conflict(why));
     }
     let now = Timestamp::now().to_string();
     let mut rolled = BTreeSet::new();
@@ -119,7 +121,7 @@ pub(crate) async fn request(
             }
         };
         if pods.len() == 1 {
-            return Err(Refusal::conflict(format!(
+            return Err(UserFacingError::conflict(format!(
                 "pod {name} needs no ordering; restart it with `kubectl delete pod`"
             )));
         }

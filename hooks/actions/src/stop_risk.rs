@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use midships_client_redis::Information;
+use midships_client_redis::InfoFields;
 use midships_engine::step::Problem;
 
 /// A reason why stopping a server would lose data that only the running process has.
@@ -26,7 +26,7 @@ pub enum StopRisk {
 impl StopRisk {
     /// Detects a persistence failure in the `INFO` of a Redis server that has persistence enabled.
     #[must_use]
-    pub fn of_redis(info: &Information) -> Option<Self> {
+    pub fn of_redis(info: &InfoFields) -> Option<Self> {
         let fields: &[_] = match ["aof_enabled", "aof_rewrite_scheduled"].map(|it| info.truth(it)) {
             // Redis retries a failed AOF rewrite only if it has no complete AOF yet. A failed
             // rewrite with another one scheduled therefore means that data is unsaved.
@@ -41,7 +41,7 @@ impl StopRisk {
     /// Like [`Self::of_redis`], for a restart. A replica that is connected to its master is not at
     /// risk, because it can resynchronize.
     #[must_use]
-    pub fn of_redis_restart(info: &Information) -> Option<Self> {
+    pub fn of_redis_restart(info: &InfoFields) -> Option<Self> {
         Self::of_redis(info).filter(|_| info.text("master_link_status") != Some("up"))
     }
 
@@ -121,7 +121,7 @@ mod tests {
                 true,
             ),
         ] {
-            let risk = StopRisk::of_redis(&Information::of(&info.replace(' ', "\n")));
+            let risk = StopRisk::of_redis(&InfoFields::of(&info.replace(' ', "\n")));
             assert_eq!(risk.is_some(), expected, "{info}");
         }
     }
@@ -130,7 +130,7 @@ mod tests {
     fn a_replica_may_restart_only_while_it_follows_its_master() {
         for (link, expected) in [("up", false), ("down", true)] {
             let info = format!("rdb_last_bgsave_status:err\nmaster_link_status:{link}");
-            let risk = StopRisk::of_redis_restart(&Information::of(&info));
+            let risk = StopRisk::of_redis_restart(&InfoFields::of(&info));
             assert_eq!(risk.is_some(), expected, "{link}");
         }
     }

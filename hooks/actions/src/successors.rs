@@ -2,12 +2,12 @@
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
-use midships_client_kubernetes::client::Namespaced;
+use midships_client_kubernetes::client::NamespacedResource;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
-use midships_client_kubernetes::{Apply, Client, Error};
+use midships_client_kubernetes::{ApplyMode, Client, Error};
 use midships_engine::step::Problem;
 use midships_operations_guards::ReleaseObjectSnapshot;
-use midships_operations_guards::checks::admission::Successor;
+use midships_operations_guards::checks::admission::ReplacementObject;
 use midships_operations_guards::objects::ObjectMetadataAccess;
 use serde::Serialize;
 use serde_json::json;
@@ -25,15 +25,19 @@ async fn read(client: &Client, cluster: &str, pod: &str) -> Result<ReleaseObject
     Ok(live)
 }
 
-async fn dry_run<K: Namespaced + Serialize>(
+async fn dry_run<K: NamespacedResource + Serialize>(
     client: &Client,
-    successor: Option<Successor<K>>,
+    successor: Option<ReplacementObject<K>>,
 ) -> Result<Option<Problem>, Error> {
     let Some(successor) = successor else {
         return Ok(None);
     };
     let object = json!(successor.object);
-    match client.resources::<K>().apply(object, Apply::DryRun).await {
+    match client
+        .resources::<K>()
+        .apply(object, ApplyMode::DryRun)
+        .await
+    {
         Ok(_) => Ok(None),
         Err(error) => successor.refusal(error),
     }
@@ -50,7 +54,7 @@ pub async fn check_eviction(
     pod: &str,
 ) -> Result<Option<Problem>, Error> {
     let live = read(client, cluster, pod).await?;
-    dry_run(client, Successor::of_server(&live, pod)).await
+    dry_run(client, ReplacementObject::of_server(&live, pod)).await
 }
 
 /// Returns a problem if Kubernetes would deny the replacement of the pod or of its PVC. The PVC
@@ -68,8 +72,8 @@ pub async fn check_rebuild(
     live.claims = client
         .list_with(&format!("{CLUSTER_LABEL}={cluster}"), own)
         .await?;
-    match dry_run(client, Successor::of_pod(&live, pod)).await? {
-        None => dry_run(client, Successor::of_claim(&live, pod)).await,
+    match dry_run(client, ReplacementObject::of_pod(&live, pod)).await? {
+        None => dry_run(client, ReplacementObject::of_claim(&live, pod)).await,
         refusal => Ok(refusal),
     }
 }

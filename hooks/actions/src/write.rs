@@ -2,13 +2,12 @@
 //! connections.
 
 use midships_client_kubernetes::caller::Result;
-use midships_client_kubernetes::{DynApi, Refusal, ReleaseRef, Store};
+use midships_client_kubernetes::{DynApi, JournalAndLeaseStore, ReleaseRef, UserFacingError};
 use serde::Serialize;
 use serde_json::Value;
 
 /// Describes the effect of a change to messages or clients, before the change is made.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Preview {
     /// The name of the write in upper camel case, which is also the reason of its Event.
     pub action: &'static str,
@@ -58,8 +57,8 @@ impl Preview {
     pub async fn record(&self, api: &dyn DynApi, place: &ReleaseRef) -> Result<()> {
         let client = api
             .client(&place.namespace)
-            .ok_or_else(|| Refusal::unusable("this connection cannot create Events"))?;
-        let mut store = Store::new(client, &place.full_name);
+            .ok_or_else(|| UserFacingError::unusable("this connection cannot create Events"))?;
+        let mut store = JournalAndLeaseStore::new(client, &place.full_name);
         // Read the journal to learn its UID, because `kubectl describe` finds Events by the UID of
         // their object.
         let _ = store.read_journal().await;

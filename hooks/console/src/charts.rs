@@ -20,9 +20,6 @@ pub struct FormFilePath {
     pub(crate) file: String,
 }
 
-/// The former name of [`FormFilePath`].
-pub use self::FormFilePath as File;
-
 /// Selects a chart.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "Which")]
@@ -30,9 +27,6 @@ pub struct ChartPath {
     /// Chart name.
     pub(crate) chart: ObjectName,
 }
-
-/// The former name of [`ChartPath`].
-pub use self::ChartPath as Which;
 
 /// Values before and after a change, each as a values file in YAML or JSON.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -45,9 +39,6 @@ pub struct ValuesChange {
     new: String,
 }
 
-/// The former name of [`ValuesChange`].
-pub use self::ValuesChange as Edited;
-
 /// The impact of a values change.
 #[derive(Debug, JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -59,9 +50,6 @@ pub struct ValuesChangePreview {
     pub findings: Vec<ValidationError>,
 }
 
-/// The former name of [`ValuesChangePreview`].
-pub use self::ValuesChangePreview as Preview;
-
 /// A validation error.
 #[derive(Debug, JsonSchema, Serialize)]
 #[schemars(rename = "Wrong")]
@@ -71,9 +59,6 @@ pub struct ValidationError {
     /// The problem and how to fix it.
     pub why: String,
 }
-
-/// The former name of [`ValidationError`].
-pub use self::ValidationError as Wrong;
 
 impl From<&Finding> for ValidationError {
     fn from(finding: &Finding) -> Self {
@@ -132,13 +117,13 @@ pub async fn changes(
             changes: Some(changes),
             findings: Vec::new(),
         })),
-        ChangePreview::Refused(midships_generate::Side::New, findings) => {
+        ChangePreview::Refused(midships_generate::UpgradeSide::New, findings) => {
             Ok(Json(ValuesChangePreview {
                 changes: None,
                 findings: findings.iter().map(ValidationError::from).collect(),
             }))
         }
-        ChangePreview::Refused(midships_generate::Side::Old, findings) => {
+        ChangePreview::Refused(midships_generate::UpgradeSide::Old, findings) => {
             let told: Vec<String> = findings.iter().map(ToString::to_string).collect();
             let why = format!("old: the current values are invalid: {}", told.join("; "));
             Err(ProblemDetails::malformed(why))

@@ -12,7 +12,7 @@ use kube::client::{Body, Connection};
 use kube::config::Config;
 use midships_client_kubernetes::caller::resources;
 use midships_client_kubernetes::{Client, ResourceApi};
-use midships_questions_releases::{Api, Refusal};
+use midships_questions_releases::{Api, UserFacingError};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use serde::Serialize;
@@ -69,9 +69,6 @@ pub struct KubernetesConnection {
     name: Option<String>,
     is_remote: bool,
 }
-
-/// The former name of [`KubernetesConnection`].
-pub use self::KubernetesConnection as Cluster;
 
 impl Debug for KubernetesConnection {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -313,17 +310,14 @@ pub struct CallerApi<'a> {
     caller: &'a CallerToken,
 }
 
-// The former name of [`CallerApi`].
-pub use self::CallerApi as Asking;
-
 impl Api for CallerApi<'_> {
     async fn ask<T: DeserializeOwned + Send>(
         &self,
         object: &str,
         request: Request<Vec<u8>>,
-    ) -> Result<T, Refusal> {
+    ) -> Result<T, UserFacingError> {
         let answer = self.cluster.ask(self.caller, object, request).await;
-        answer.map_err(|ProblemDetails { status, detail, .. }| Refusal { status, detail })
+        answer.map_err(|ProblemDetails { status, detail, .. }| UserFacingError { status, detail })
     }
 
     fn client(&self, namespace: &str) -> Option<Client> {

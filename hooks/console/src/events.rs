@@ -7,8 +7,6 @@ use axum::response::{IntoResponse, Response};
 
 use crate::caller::CallerToken;
 pub use crate::event_list::ListedEvent;
-/// The former name of [`ListedEvent`].
-pub use crate::event_list::ListedEvent as Told;
 use crate::event_list::list_events;
 use crate::live;
 use crate::looks::WatchSubject;

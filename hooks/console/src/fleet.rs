@@ -24,9 +24,6 @@ pub struct FleetConfiguration {
     pub(crate) clusters: Vec<RemoteCluster>,
 }
 
-/// The former name of [`FleetConfiguration`].
-pub use self::FleetConfiguration as Fleet;
-
 /// The connection settings of a remote cluster in the fleet.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]

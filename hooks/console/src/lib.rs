@@ -5,7 +5,7 @@
 //! address, a file path or a command, except for the input of the optional pod terminal.
 //!
 //! Start reading at [`server::application`], which assembles the routes and middleware. Handlers share the state in
-//! [`server::Shared`], call Kubernetes through [`cluster::KubernetesConnection`] with the token in [`request::CallerToken`], and report
+//! [`server::SharedState`], call Kubernetes through [`cluster::KubernetesConnection`] with the token in [`request::CallerToken`], and report
 //! errors as a [`problem::ProblemDetails`].
 //!
 //! | To change | Edit |

@@ -14,8 +14,8 @@ use tokio::time::{Instant, Interval, MissedTickBehavior, interval};
 
 use crate::caller::CallerToken;
 use crate::event_list::list_events;
+pub use crate::looks::PollCache;
 use crate::looks::{LatestPoll, ReleasePollKey, ReleasePollResult, WatchSubject};
-pub use crate::looks::{PollCache, PollCache as Looks};
 use crate::problem::Result;
 use crate::releases::ReleasePath;
 use crate::request::PathParameters;

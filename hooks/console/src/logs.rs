@@ -43,9 +43,6 @@ pub struct LogOptions {
     since: Option<LogTimestamp>,
 }
 
-/// The former name of [`LogOptions`].
-pub use self::LogOptions as Part;
-
 /// An RFC 3339 timestamp as in the log lines, such as `2026-01-31T12:00:00.5Z`.
 #[derive(Debug, Deserialize)]
 #[serde(try_from = "String")]

@@ -8,7 +8,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use prometheus_client::encoding::text::encode;
 
-pub use crate::metrics::{ServerMetrics, ServerMetrics as Measures};
+pub use crate::metrics::ServerMetrics;
 use crate::problem::{ProblemDetails, Result};
 use crate::state::SharedState;
 

@@ -37,9 +37,6 @@ pub struct PodSelector {
     pub pod: ObjectName,
 }
 
-/// The former name of [`PodSelector`].
-pub use self::PodSelector as Whose;
-
 impl PodSelector {
     /// Gets the pod with the caller's token.
     ///
@@ -64,9 +61,6 @@ pub struct EvictionPrecondition {
     uid: ObjectName,
 }
 
-/// The former name of [`EvictionPrecondition`].
-pub use self::EvictionPrecondition as Meant;
-
 /// An evicted pod.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 #[schemars(rename = "Going")]
@@ -74,9 +68,6 @@ pub struct EvictedPod {
     /// Pod name.
     pub pod: String,
 }
-
-/// The former name of [`EvictedPod`].
-pub use self::EvictedPod as Going;
 
 /// Evicts a pod of a release. The pod drains itself before it stops, and its controller then replaces it.
 ///
@@ -120,9 +111,6 @@ pub struct RestartRequest {
     #[serde(default)]
     workloads: Vec<ObjectName>,
 }
-
-/// The former name of [`RestartRequest`].
-pub use self::RestartRequest as Renewal;
 
 /// Starts a rolling restart of a release, one pod at a time in a safe order, without changing its values.
 ///

@@ -58,9 +58,6 @@ pub struct PolicyPath {
     policy: ObjectName,
 }
 
-/// The former name of [`PolicyPath`].
-pub use self::PolicyPath as Which;
-
 /// Post-render options.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -69,9 +66,6 @@ pub struct PostRenderOptions {
     /// Default namespace for objects that do not set one.
     namespace: Option<Label>,
 }
-
-/// The former name of [`PostRenderOptions`].
-pub use self::PostRenderOptions as Place;
 
 /// Applies a policy to a stream of YAML documents.
 ///

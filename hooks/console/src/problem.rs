@@ -5,7 +5,7 @@ use aide::generate::GenContext;
 use aide::openapi::{MediaType, Operation, Response as Described, SchemaObject};
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use midships_questions_releases::Refusal;
+use midships_questions_releases::UserFacingError;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -23,9 +23,6 @@ pub struct ProblemDetails {
     /// The problem and how to fix it.
     pub detail: String,
 }
-
-/// The former name of [`ProblemDetails`].
-pub use self::ProblemDetails as Problem;
 
 /// The result of a request.
 pub type Result<T, E = ProblemDetails> = std::result::Result<T, E>;
@@ -63,8 +60,8 @@ impl ProblemDetails {
     }
 }
 
-impl From<Refusal> for ProblemDetails {
-    fn from(Refusal { status, detail }: Refusal) -> Self {
+impl From<UserFacingError> for ProblemDetails {
+    fn from(UserFacingError { status, detail }: UserFacingError) -> Self {
         let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
         Self::new(status, detail)
     }

@@ -5,12 +5,12 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
-use midships_questions_releases::access::Access;
+use midships_questions_releases::access::ReleaseConnectionInfo;
 use midships_questions_releases::doctor;
 use midships_questions_releases::families;
 use midships_questions_releases::family::{Family, Query, QueryEndpoint};
 use midships_questions_releases::servers::{
-    RedisPodClient, RocketmqPodClient, Servers, of_release,
+    RedisPodClient, ReleaseServerClient, RocketmqPodClient, of_release,
 };
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
@@ -38,7 +38,7 @@ async fn servers(
     shared: &SharedState,
     caller: &CallerToken,
     which: &ReleasePath,
-) -> Result<Servers> {
+) -> Result<ReleaseServerClient> {
     let api = shared.cluster().asked_by(caller);
     Ok(of_release(&api, &which.place()).await?)
 }
@@ -50,8 +50,8 @@ pub(crate) async fn brokers(
     which: &ReleasePath,
 ) -> Result<(RocketmqPodClient, of_rocketmq::QueryScope)> {
     match servers(shared, caller, which).await? {
-        Servers::Rocketmq(pods, scope) => Ok((pods, scope)),
-        Servers::Redis(..) => Err(ProblemDetails::absent(
+        ReleaseServerClient::Rocketmq(pods, scope) => Ok((pods, scope)),
+        ReleaseServerClient::Redis(..) => Err(ProblemDetails::absent(
             "messages require a RocketMQ release; this release runs Redis or Valkey",
         )),
     }
@@ -59,7 +59,7 @@ pub(crate) async fn brokers(
 
 /// Runs a query on RocketMQ servers. Fails for a Redis or Valkey release.
 async fn rocketmq<T, F>(
-    servers: Servers,
+    servers: ReleaseServerClient,
     question: impl FnOnce(RocketmqPodClient, of_rocketmq::QueryScope) -> F + Send + 'static,
 ) -> Result<Json<Value>>
 where
@@ -67,8 +67,10 @@ where
     F: Future<Output = T>,
 {
     match servers {
-        Servers::Rocketmq(pods, scope) => run_query(move || question(pods, scope)).await,
-        Servers::Redis(..) => Err(ProblemDetails::absent(
+        ReleaseServerClient::Rocketmq(pods, scope) => {
+            run_query(move || question(pods, scope)).await
+        }
+        ReleaseServerClient::Redis(..) => Err(ProblemDetails::absent(
             "topics and consumer groups require a RocketMQ release; this release runs Redis or Valkey",
         )),
     }
@@ -76,7 +78,7 @@ where
 
 /// Runs a query on Redis or Valkey servers. Fails for a RocketMQ release.
 async fn redis<T, F>(
-    servers: Servers,
+    servers: ReleaseServerClient,
     question: impl FnOnce(RedisPodClient, of_redis::TargetServers) -> F + Send + 'static,
 ) -> Result<Json<Value>>
 where
@@ -84,8 +86,8 @@ where
     F: Future<Output = T>,
 {
     match servers {
-        Servers::Redis(pods, scope) => run_query(move || question(pods, scope)).await,
-        Servers::Rocketmq(..) => Err(ProblemDetails::absent(
+        ReleaseServerClient::Redis(pods, scope) => run_query(move || question(pods, scope)).await,
+        ReleaseServerClient::Rocketmq(..) => Err(ProblemDetails::absent(
             "keys require a Redis or Valkey release; this release runs RocketMQ",
         )),
     }
@@ -155,7 +157,7 @@ pub(crate) async fn listing(
     report(listing.query, access).await
 }
 
-async fn report(query: Query, access: Access) -> Result<Json<Value>> {
+async fn report(query: Query, access: ReleaseConnectionInfo) -> Result<Json<Value>> {
     let report = on_own_thread(move || async move { query(&access).await }).await??;
     Ok(Json(report.json))
 }
@@ -235,9 +237,6 @@ pub struct OffsetFilter {
     group: Option<ConsumerGroupName>,
 }
 
-/// The former name of [`OffsetFilter`].
-pub use self::OffsetFilter as Whose;
-
 /// Lists the consumer offsets in each queue of a RocketMQ release, as `midships-hook rocketmq offsets` does.
 ///
 /// # Errors
@@ -306,9 +305,6 @@ pub struct KeySearchOptions {
     limit: Option<BoundedCount<1, 1_000>>,
 }
 
-/// The former name of [`KeySearchOptions`].
-pub use self::KeySearchOptions as Wanted;
-
 /// Searches the keys of a Redis or Valkey release, at a limited rate to protect the servers.
 ///
 /// # Errors
@@ -342,9 +338,6 @@ pub struct KeySelector {
     key: EscapedBytes<5_000>,
 }
 
-/// The former name of [`KeySelector`].
-pub use self::KeySelector as Key;
-
 /// Returns a key's type, TTL, memory usage and the start of its value.
 ///
 /// # Errors
@@ -356,7 +349,7 @@ pub async fn value(
     QueryParameters(asked): QueryParameters<KeySelector>,
 ) -> Result<Json<Value>> {
     let wanted = asked.key.0;
-    let limits = of_redis::value::Limits {
+    let limits = of_redis::value::FetchLimits {
         elements: 100,
         bytes: 10_000,
     };

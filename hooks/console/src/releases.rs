@@ -23,9 +23,6 @@ pub struct ReleaseFilter {
     pub namespace: Option<Label>,
 }
 
-/// The former name of [`ReleaseFilter`].
-pub use self::ReleaseFilter as Where;
-
 /// Selects a release.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "Which")]
@@ -35,9 +32,6 @@ pub struct ReleasePath {
     /// The release's `fullName`, from the release list.
     pub release: Label,
 }
-
-/// The former name of [`ReleasePath`].
-pub use self::ReleasePath as Which;
 
 impl ReleasePath {
     /// The release's namespace and full name, as release queries take them.

@@ -14,8 +14,6 @@ use serde_json::value::RawValue;
 use serde_json::{Number, Value};
 
 pub use crate::caller::CallerToken;
-/// The former name of [`CallerToken`].
-pub use crate::caller::CallerToken as Caller;
 use crate::problem::ProblemDetails;
 use crate::state::SharedState;
 
@@ -23,9 +21,6 @@ use crate::state::SharedState;
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq)]
 #[serde(try_from = "String")]
 pub struct ObjectName<const LONGEST: usize = 253>(String);
-
-/// The former name of [`ObjectName`].
-pub use self::ObjectName as Name;
 
 /// A namespace or release name. It is limited to 63 characters, like the label values in which it is used.
 pub type Label = ObjectName<63>;
@@ -94,9 +89,6 @@ impl<const LONGEST: usize> JsonSchema for ObjectName<LONGEST> {
 #[serde(try_from = "u32")]
 pub struct BoundedCount<const LEAST: u32, const MOST: u32>(pub u32);
 
-/// The former name of [`BoundedCount`].
-pub use self::BoundedCount as Count;
-
 impl<const LEAST: u32, const MOST: u32> TryFrom<u32> for BoundedCount<LEAST, MOST> {
     type Error = String;
 
@@ -127,9 +119,6 @@ impl<const LEAST: u32, const MOST: u32> JsonSchema for BoundedCount<LEAST, MOST>
 #[derive(Clone, Copy, Debug)]
 pub struct PathParameters<T>(pub T);
 
-// The former name of [`PathParameters`].
-pub use self::PathParameters as At;
-
 impl<T: DeserializeOwned + Send, S: Send + Sync> FromRequestParts<S> for PathParameters<T> {
     type Rejection = ProblemDetails;
 
@@ -151,9 +140,6 @@ impl<T: JsonSchema> OperationInput for PathParameters<T> {
 #[derive(Clone, Copy, Debug)]
 pub struct QueryParameters<T>(pub T);
 
-// The former name of [`QueryParameters`].
-pub use self::QueryParameters as Asked;
-
 impl<T: DeserializeOwned, S: Send + Sync> FromRequestParts<S> for QueryParameters<T> {
     type Rejection = ProblemDetails;
 
@@ -174,9 +160,6 @@ impl<T: JsonSchema> OperationInput for QueryParameters<T> {
 /// Extracts a JSON body, like [`Json`], but rejects with a [`ProblemDetails`].
 #[derive(Clone, Copy, Debug)]
 pub struct JsonBody<T>(pub T);
-
-// The former name of [`JsonBody`].
-pub use self::JsonBody as Given;
 
 impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for JsonBody<T> {
     type Rejection = ProblemDetails;
@@ -246,9 +229,6 @@ impl FromRequestParts<SharedState> for CallerToken {
 /// An unauthenticated request is rejected before the rest of it is parsed.
 #[derive(Clone, Copy, Debug)]
 pub struct AuthenticatedCaller;
-
-// The former name of [`AuthenticatedCaller`].
-pub use self::AuthenticatedCaller as Known;
 
 impl FromRequestParts<SharedState> for AuthenticatedCaller {
     type Rejection = ProblemDetails;

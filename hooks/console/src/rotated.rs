@@ -29,9 +29,6 @@ const COMPRESSED: &str = ".gz";
 #[serde(try_from = "String")]
 pub struct RotatedLogName(String);
 
-/// The former name of [`RotatedLogName`].
-pub use self::RotatedLogName as Rotated;
-
 impl RotatedLogName {
     /// The name as text.
     #[must_use]
@@ -104,9 +101,6 @@ pub struct LogDirectory {
     /// The container's name.
     pub container: String,
 }
-
-// The former name of [`LogDirectory`].
-pub use self::LogDirectory as Source;
 
 impl LogDirectory {
     /// Requests a file in the container's log directory through the node proxy. An empty `file` lists the directory.
@@ -184,9 +178,6 @@ pub struct ContainerSelector {
     container: Label,
 }
 
-/// The former name of [`ContainerSelector`].
-pub use self::ContainerSelector as Of;
-
 impl ContainerSelector {
     async fn source(
         self,
@@ -241,9 +232,6 @@ pub struct RotatedLogSelector {
     /// File name.
     log: RotatedLogName,
 }
-
-/// The former name of [`RotatedLogSelector`].
-pub use self::RotatedLogSelector as Which;
 
 /// Streams a rotated log file as it is stored on the node, usually compressed.
 ///

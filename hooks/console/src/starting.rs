@@ -55,9 +55,6 @@ pub enum ManualOperation {
     TransferTopic,
 }
 
-/// The former name of [`ManualOperation`].
-pub use self::ManualOperation as Startable;
-
 impl ManualOperation {
     const ALL: [Self; 2] = [Self::BringAbout, Self::TransferTopic];
 
@@ -87,9 +84,6 @@ pub struct AvailableOperation {
     pub state: Option<JobState>,
 }
 
-/// The former name of [`AvailableOperation`].
-pub use self::AvailableOperation as Offer;
-
 /// Selects an operation of a release.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "Whose")]
@@ -101,9 +95,6 @@ pub struct OperationPath {
     /// Operation name.
     operation: ManualOperation,
 }
-
-/// The former name of [`OperationPath`].
-pub use self::OperationPath as Whose;
 
 /// The action to perform on an operation.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq)]
@@ -119,9 +110,6 @@ pub enum OperationAction {
     TakeBack,
 }
 
-/// The former name of [`OperationAction`].
-pub use self::OperationAction as Act;
-
 /// An operation request.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -134,9 +122,6 @@ pub struct OperationRequest {
     values: Map<String, Value>,
 }
 
-/// The former name of [`OperationRequest`].
-pub use self::OperationRequest as Order;
-
 /// The result of an operation request.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 #[schemars(rename = "Carried")]
@@ -146,9 +131,6 @@ pub struct OperationResponse {
     /// The plan; null unless the action was `Plan`.
     pub plan: Option<DryRunResult>,
 }
-
-/// The former name of [`OperationResponse`].
-pub use self::OperationResponse as Carried;
 
 /// The result of a dry run.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
@@ -160,9 +142,6 @@ pub struct DryRunResult {
     /// Whether an operation would be refused.
     pub is_refused: bool,
 }
-
-/// The former name of [`DryRunResult`].
-pub use self::DryRunResult as Plan;
 
 /// Lists the operations that can be started manually for a release.
 ///

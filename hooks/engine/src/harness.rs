@@ -100,9 +100,6 @@ pub enum FaultCaseKind {
     Failure,
 }
 
-/// The former name of [`FaultCaseKind`].
-pub use self::FaultCaseKind as Kind;
-
 /// The columns of the table that [`CaseCounts`] prints, in order, with their headings.
 const KINDS: [(FaultCaseKind, &str); 13] = [
     (FaultCaseKind::CrashBeforeIntent, "before intent"),
@@ -134,9 +131,6 @@ pub struct CaseCounts {
     /// The total number of engine runs.
     pub runs: usize,
 }
-
-/// The former name of [`CaseCounts`].
-pub use self::CaseCounts as Counts;
 
 impl CaseCounts {
     /// The total number of cases, including interleaved schedules.

@@ -27,24 +27,12 @@ mod text;
 mod transition;
 
 pub use description::describe;
-/// The former name of [`FinishedPlan`].
-pub use document::FinishedPlan as Finished;
-/// The former name of [`OpenPlan`].
-pub use document::OpenPlan as Open;
 pub(crate) use document::PROGRESS;
-/// The former name of [`PlanOutcome`].
-pub use document::PlanOutcome as Ending;
-/// The former name of [`ProgressNote`].
-pub use document::ProgressNote as Note;
 pub use document::{FinishedPlan, Journal, OpenPlan, PlanOutcome, ProgressNote};
 pub use error::Error;
 pub use limits::{CAPACITY, FINISHED_KEPT, FORMAT, HANDOVERS_KEPT, worst_case};
 pub use plan::{Plan, PlannedStep};
 pub use record::TaskRecord;
-/// The former name of [`TaskRecord`].
-pub use record::TaskRecord as Record;
-/// The former name of [`PlanState`].
-pub use state::PlanState as State;
 pub use state::{Entry, Event, PlanState};
 pub use text::{hash, hexadecimal};
 pub use transition::fold;

@@ -5,7 +5,6 @@ use std::sync::{PoisonError, RwLock};
 
 /// The tool that deploys a release.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum DeploymentTool {
     /// The Helm client.
     Helm,
@@ -15,9 +14,6 @@ pub enum DeploymentTool {
     Flux,
 }
 
-/// The former name of [`DeploymentTool`].
-pub use self::DeploymentTool as Deployer;
-
 /// The release and deployment tool that the advice in error messages refers to.
 #[derive(Clone, Debug)]
 pub struct RemedyContext {
@@ -25,9 +21,6 @@ pub struct RemedyContext {
     /// The arguments of `helm rollback` that select the applied revision.
     applied: Option<String>,
 }
-
-/// The former name of [`RemedyContext`].
-pub use self::RemedyContext as Deployment;
 
 /// The release that this process works on. It is global, so that steps can word the advice in their
 /// error messages without storing the release in the journal.
@@ -100,7 +93,6 @@ impl DeploymentTool {
 /// An action that the user takes with the deployment tool. It displays as an instruction for the
 /// current [`RemedyContext`].
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum Remedy {
     /// Deploy new values.
     Upgrade,

@@ -19,9 +19,6 @@ pub enum HealingOutcome {
     Ran(Outcome),
 }
 
-/// The former name of [`HealingOutcome`].
-pub use self::HealingOutcome as Healing;
-
 /// Plans the self-healing operations without taking the lease. If any of them has work to do, takes
 /// the lease and runs them.
 ///

@@ -58,9 +58,6 @@ pub struct StepPosition {
     pub name: String,
 }
 
-/// The former name of [`StepPosition`].
-pub use self::StepPosition as Place;
-
 /// A progress message for the user. Reports never affect the run.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum ProgressMessage {
@@ -185,9 +182,6 @@ pub enum ProgressMessage {
         seconds: u64,
     },
 }
-
-/// The former name of [`ProgressMessage`].
-pub use self::ProgressMessage as Report;
 
 impl fmt::Display for StepPosition {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -19,8 +19,6 @@ use crate::world::{Interrupted, RunnerIo, StoreFault};
 
 pub(crate) use self::context::{read_journal, tell_end, write_journal};
 pub use self::plans::PlanningTime;
-/// The former name of [`PlanningTime`].
-pub use self::plans::PlanningTime as Surveys;
 pub(crate) use self::plans::{REPAIR_PHASE, is_abandonable};
 pub use crate::report::Outcome;
 
@@ -33,9 +31,6 @@ pub struct DryRunResult<S> {
     /// The result of planning.
     pub planning: PlanningOutcome<S>,
 }
-
-/// The former name of [`DryRunResult`].
-pub use self::DryRunResult as Preview;
 
 /// Plans an operation without writing anything or taking the lease.
 ///

@@ -83,9 +83,6 @@ pub trait Simulation: Clone {
 /// A direction and the zero-based index of a step.
 pub type DirectedStep = (Direction, usize);
 
-/// The former name of [`DirectedStep`].
-pub use self::DirectedStep as Spot;
-
 /// A way to make a step fail permanently.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum PermanentFault {
@@ -99,9 +96,6 @@ pub enum PermanentFault {
         after: usize,
     },
 }
-
-/// The former name of [`PermanentFault`].
-pub use self::PermanentFault as Obstacle;
 
 /// A one-time fault at one interaction of one runner.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -153,9 +147,6 @@ pub enum InteractionKind {
     /// A write of the lease that releases it.
     ReleaseLease,
 }
-
-/// The former name of [`InteractionKind`].
-pub use self::InteractionKind as Touch;
 
 impl InteractionKind {
     /// Whether the interaction changes the cluster, the journal or the lease.
@@ -210,9 +201,6 @@ pub struct SharedState<S> {
     /// responses.
     remembers: bool,
 }
-
-/// The former name of [`SharedState`].
-pub use self::SharedState as Ground;
 
 impl<S: Simulation> SharedState<S> {
     /// A world in which nothing has been written yet.
@@ -423,9 +411,6 @@ fn touch_of(
 /// A handle to the state that the runners of a case share.
 pub type SharedStateHandle<S> = Arc<Mutex<SharedState<S>>>;
 
-/// The former name of [`SharedStateHandle`].
-pub use self::SharedStateHandle as Shared;
-
 /// Locks shared state, even if a runner's panic has poisoned the mutex.
 pub fn locked<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
     shared.lock().unwrap_or_else(PoisonError::into_inner)
@@ -444,9 +429,6 @@ enum WriteAccess {
 
 /// A callback that lets another runner take over and finish.
 pub type TakeoverCallback<'a> = Box<dyn FnOnce() + 'a>;
-
-/// The former name of [`TakeoverCallback`].
-pub use self::TakeoverCallback as Overtaking;
 
 /// One runner's access to the simulated world.
 pub struct SimulatedWorld<'a, S> {
@@ -946,9 +928,6 @@ pub struct ThreadScheduler {
     turns: Mutex<SchedulerState>,
     changed: Condvar,
 }
-
-/// The former name of [`ThreadScheduler`].
-pub use self::ThreadScheduler as Turnstile;
 
 #[derive(Debug)]
 struct SchedulerState {

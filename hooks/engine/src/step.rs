@@ -67,9 +67,6 @@ pub struct RequestFailure {
     pub why: String,
 }
 
-/// The former name of [`RequestFailure`].
-pub use self::RequestFailure as Unanswered;
-
 /// Numbers that a waiting step passes to its next observation in the same run.
 ///
 /// An example is a counter's last value and the time of its last change. A crash loses them, which
@@ -86,9 +83,6 @@ pub struct Responses<Q: Ord, A> {
     /// Every query sent in this observation, with its response.
     pub answers: BTreeMap<Q, Result<A, RequestFailure>>,
 }
-
-/// The former name of [`Responses`].
-pub use self::Responses as Seen;
 
 impl<Q: Ord, A> Responses<Q, A> {
     /// Starts an observation with no responses.
@@ -234,7 +228,6 @@ pub trait Step: Clone + Debug + Serialize + DeserializeOwned {
 
     /// Whether servers are stopped during this step, and only later steps of the plan start them
     /// again. If so, a newer run must wait instead of taking over.
-    #[doc(hidden)]
     fn holds_servers(&self, _is_started: bool) -> bool {
         false
     }
@@ -266,9 +259,6 @@ pub enum PlanningOutcome<S> {
     /// The operation must not start. Nothing has been changed.
     Refused(Problem),
 }
-
-/// The former name of [`PlanningOutcome`].
-pub use self::PlanningOutcome as Planning;
 
 /// The Helm hook phase in which an operation runs.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Ord, PartialOrd)]

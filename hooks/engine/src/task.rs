@@ -9,8 +9,6 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 pub use self::control::TaskHandle;
-/// The former name of [`TaskHandle`].
-pub use self::control::TaskHandle as Control;
 use crate::journal::TaskRecord;
 use crate::lease::{self, Lease, LeaseAcquisition, StopReason};
 use crate::report::{Outcome, ProgressMessage};
@@ -35,9 +33,6 @@ pub struct TaskOptions {
     /// Writes a log line, from any thread.
     pub log: fn(&str),
 }
-
-/// The former name of [`TaskOptions`].
-pub use self::TaskOptions as Task;
 
 impl TaskOptions {
     /// Runs `work` under the release's lease. A task saves a checkpoint before its first write to a

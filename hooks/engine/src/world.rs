@@ -17,9 +17,6 @@ pub struct CommandPermit {
     until: Moment,
 }
 
-/// The former name of [`CommandPermit`].
-pub use self::CommandPermit as Permit;
-
 impl CommandPermit {
     pub(crate) fn new(epoch: u64, until: Moment) -> Self {
         Self { epoch, until }
@@ -83,9 +80,6 @@ pub struct StoredJournal {
     pub data: std::collections::BTreeMap<String, String>,
 }
 
-/// The former name of [`StoredJournal`].
-pub use self::StoredJournal as Stored;
-
 /// The stored content of the Lease.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct LeaseRecord {
@@ -113,9 +107,6 @@ pub enum LeasePriority {
     /// A newer run has started, so this one must not take the lease.
     Yield,
 }
-
-/// The former name of [`LeasePriority`].
-pub use self::LeasePriority as Priority;
 
 /// All I/O of a runner. The real implementation talks to servers and Kubernetes; tests use a
 /// simulated one.
@@ -212,6 +203,3 @@ pub trait RunnerIo {
     /// Shows a progress report to the user. Never fails and never affects the run.
     fn report(&mut self, report: &crate::report::ProgressMessage);
 }
-
-/// The former name of [`RunnerIo`].
-pub use self::RunnerIo as World;

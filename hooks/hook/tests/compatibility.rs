@@ -10,19 +10,19 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use jiff::{SignedDuration, Timestamp};
-use midships_backup::continuous::{Archive, Chain, shown};
+use midships_backup::continuous::{LogChain, RecordingDirectory, shown};
 use midships_backup::manifest::Manifest;
 use midships_backup::store::Store;
 use midships_engine::journal::{Journal, hexadecimal};
 use midships_engine::step::Step;
 use midships_engine::world::StoredJournal;
-use midships_model::desired::Desired;
-use midships_model::redis::cluster_standby::{Record, Stream};
+use midships_model::desired::DesiredRelease;
+use midships_model::redis::cluster_standby::{DataOrigin, StandbyRecord};
 use midships_model::{
     midships_console, nfs_storage, rabbitmq, redis, redis_cluster, redis_restore, redis_sentinel,
     rocketmq, rocketmq_topic_transfer,
 };
-use midships_operations_guards::rendering::Rendering;
+use midships_operations_guards::rendering::RenderTimeInput;
 use midships_operations_guards::steps::GuardStep;
 use midships_operations_members::MemberStep;
 use midships_operations_rabbitmq::agent;
@@ -36,7 +36,7 @@ use midships_questions_releases::doctor::{DiagnosisDepth, examine_to};
 use midships_questions_releases::logs::Redactor;
 use midships_questions_releases::logs::saved::SavedLogs;
 use midships_questions_releases::releases::Health;
-use midships_questions_releases::{Api, Refusal, ReleaseRef, long_stop, releases};
+use midships_questions_releases::{Api, ReleaseRef, UserFacingError, long_stop, releases};
 use ring::digest::{SHA256, digest};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -122,7 +122,7 @@ fn released_site_journals_open() {
 fn released_standby_states_open() {
     for path in fixtures("standby/states") {
         let stored: BTreeMap<String, String> = read(&path);
-        let record = Record::read(&stored);
+        let record = StandbyRecord::read(&stored);
         let opened = serde_json::json!({
             "status": record.status,
             "intent": record.intent,
@@ -149,7 +149,7 @@ fn released_standby_volumes_identify_their_chain() {
         let file = fs::read(release.join("standby/volume/dump.rdb")).unwrap();
         let file = String::from_utf8_lossy(&file);
         let id = &file.split_once("repl-id(").unwrap().1[..40];
-        let stream = Stream::parse(id).unwrap();
+        let stream = DataOrigin::parse(id).unwrap();
         assert_eq!((stream.shard, stream.shards), (1, 3));
         let chain = release.join("backups/redis.continuous").join(&stream.chain);
         assert!(chain.is_dir(), "{}", stream.chain);
@@ -163,7 +163,7 @@ fn released_site_announcements_open() {
     let [store, recording] = ["site", "site.continuous"].map(|name| root.path().join(name));
     fs::create_dir(&store).unwrap();
     fs::create_dir(&recording).unwrap();
-    let archive = Archive::beside(&Store::directory(&store).unwrap()).unwrap();
+    let archive = RecordingDirectory::beside(&Store::directory(&store).unwrap()).unwrap();
     for path in fixtures("standby/presence") {
         fs::copy(&path, recording.join("presence.json")).unwrap();
         let opened = serde_json::json!(archive.presence().unwrap());
@@ -184,7 +184,7 @@ fn released_rabbitmq_journals_open() {
 #[test]
 fn released_rabbitmq_agent_records_open() {
     for path in fixtures("agent-records") {
-        let opened = serde_json::json!(read::<agent::Record>(&path));
+        let opened = serde_json::json!(read::<agent::VolumeRecord>(&path));
         assert_preserved(&read(&path), &opened, &path.display().to_string());
     }
 }
@@ -318,10 +318,10 @@ fn released_write_once_recordings_open() {
         stores.retain(|store| !store.ends_with(family));
         assert!(!stores.is_empty(), "no write-once recording of {family}");
         for store in stores {
-            let archive = Archive::beside(&Store::directory(&store).unwrap()).unwrap();
+            let archive = RecordingDirectory::beside(&Store::directory(&store).unwrap()).unwrap();
             let chains = archive.timeline().unwrap().chains;
             assert!(!chains.is_empty(), "{}", store.display());
-            for Chain { id, head, .. } in chains {
+            for LogChain { id, head, .. } in chains {
                 assert_eq!(serde_json::json!(head)["format"], 2, "{id}");
             }
             if family == "redis" {
@@ -339,7 +339,7 @@ fn released_write_once_recordings_open() {
 #[test]
 fn released_recordings_open() {
     for store in recorded_stores() {
-        let archive = Archive::beside(&Store::directory(&store).unwrap()).unwrap();
+        let archive = RecordingDirectory::beside(&Store::directory(&store).unwrap()).unwrap();
         let (timeline, directory) = (
             archive.timeline().unwrap(),
             store.with_extension("continuous"),
@@ -352,7 +352,7 @@ fn released_recordings_open() {
                 .filter(|entry| entry.path().is_dir() && entry.file_name() != "presence")
                 .count()
         );
-        for Chain { id, head, .. } in timeline.chains {
+        for LogChain { id, head, .. } in timeline.chains {
             let chain = directory.join(&id);
             assert_preserved(&stored_head(&chain), &serde_json::json!(head), &id);
             assert_verified(
@@ -451,7 +451,7 @@ impl Api for Holding {
         &self,
         _: &str,
         _: http::Request<Vec<u8>>,
-    ) -> impl Future<Output = Result<T, Refusal>> + Send {
+    ) -> impl Future<Output = Result<T, UserFacingError>> + Send {
         std::future::ready(Ok(T::deserialize(&self.0).unwrap()))
     }
 }
@@ -526,7 +526,7 @@ impl Leased {
         }
     }
 
-    fn respond(&self, uri: &http::Uri) -> Result<Value, Refusal> {
+    fn respond(&self, uri: &http::Uri) -> Result<Value, UserFacingError> {
         let items = match uri.path().rsplit('/').next().unwrap() {
             name if self.lease["metadata"]["name"] == name => return Ok(self.lease.clone()),
             // The lease has no component label.
@@ -535,7 +535,7 @@ impl Leased {
             "jobs" => self.jobs.iter().collect(),
             "pods" | "statefulsets" | "deployments" => Vec::new(),
             name => {
-                return Err(Refusal {
+                return Err(UserFacingError {
                     status: 404,
                     detail: name.to_owned(),
                 });
@@ -555,7 +555,7 @@ impl Api for Leased {
         &self,
         _: &str,
         request: http::Request<Vec<u8>>,
-    ) -> impl Future<Output = Result<T, Refusal>> + Send {
+    ) -> impl Future<Output = Result<T, UserFacingError>> + Send {
         let response = self.respond(request.uri());
         std::future::ready(response.map(|it| T::deserialize(it).unwrap()))
     }
@@ -594,7 +594,7 @@ fn released_stops_keep_their_time() {
         let [since, last] = [long_stop::STOPPED_AT, long_stop::LAST_STOP]
             .map(|key| lease["data"][key].as_str().expect(key));
         let later = last.parse::<Timestamp>().unwrap() + SignedDuration::from_hours(100);
-        let desired: Desired<Value> =
+        let desired: DesiredRelease<Value> =
             serde_json::from_str(applied["data"]["desired.json"].as_str().unwrap()).unwrap();
         let losses = long_stop::losses(&desired, since, later).concat();
         assert_eq!(
@@ -648,9 +648,9 @@ async fn a_released_upgrade_outdates_only_earlier_failures() {
 
 fn opened_values<V: Serialize>(path: &Path) -> Value
 where
-    Desired<V>: DeserializeOwned,
+    DesiredRelease<V>: DeserializeOwned,
 {
-    serde_json::to_value(read::<Desired<V>>(path).values).unwrap()
+    serde_json::to_value(read::<DesiredRelease<V>>(path).values).unwrap()
 }
 
 #[test]
@@ -689,7 +689,7 @@ fn released_hook_inputs_open() {
             .any(|keys| keys.contains_key("connection.json"))
     );
     for keys in inputs {
-        let rendering = Rendering::read(|key| keys.get(key).cloned()).unwrap();
+        let rendering = RenderTimeInput::read(|key| keys.get(key).cloned()).unwrap();
         assert_eq!(rendering.has_guards, keys.contains_key("rendering.json"));
         let parsed = |key: &str| {
             keys.get(key)
@@ -735,7 +735,7 @@ fn every_field_of_a_released_rendering_is_read() {
             let only = |key: &str| {
                 (key == "rendering.json").then(|| serde_json::json!(fields).to_string())
             };
-            format!("{:?}", Rendering::read(only).unwrap())
+            format!("{:?}", RenderTimeInput::read(only).unwrap())
         };
         let stored: serde_json::Map<String, Value> = serde_json::from_str(text).unwrap();
         for field in stored.keys() {

@@ -11,7 +11,7 @@ use std::sync::mpsc::{self, Receiver};
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
-use midships_client_kubernetes::{Client, Selection};
+use midships_client_kubernetes::{Client, ContextSelection};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -187,7 +187,7 @@ fn invalid_output_of_a_plugin_is_not_repeated() {
 async fn an_expired_credential_is_renewed_before_a_request() {
     let at = Workstation::new();
     let user = at.plugin(&json!({"token": "t$run", "expirationTimestamp": "2001-01-01T00:00:00Z"}));
-    let mut selection = Selection::default();
+    let mut selection = ContextSelection::default();
     selection.kubeconfig = Some(at.kubeconfig("config", &user).into());
     let client = Client::from_selection(&selection, None).await.unwrap();
     for expected in ["t2", "t3"] {

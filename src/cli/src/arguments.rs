@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args, Parser, Subcommand, ValueEnum};
 use midships_generate::{
-    CONSOLE_IMAGE, DocsUrl, DocsUrlError, HOOK_IMAGE, OwnImage, Portal, PortalForm,
+    CONSOLE_IMAGE, DocsUrl, DocsUrlError, HOOK_IMAGE, InstallPortal, MidshipsImage, PortalForm,
 };
-use midships_import::Source;
+use midships_import::SourceFormat;
 use midships_publish::Timestamp;
 
 use crate::set_values::ValueSyntax;
@@ -323,10 +323,10 @@ impl PortalOptions {
     /// The selected form, if a portal is named.
     pub fn form(&self) -> Option<PortalForm> {
         let mut form = PortalForm::new(match self.portal? {
-            PortalName::OpenShift => Portal::OpenShift,
-            PortalName::KubeSphere => Portal::KubeSphere,
-            PortalName::KubeGems => Portal::KubeGems,
-            PortalName::Rancher => Portal::Rancher,
+            PortalName::OpenShift => InstallPortal::OpenShift,
+            PortalName::KubeSphere => InstallPortal::KubeSphere,
+            PortalName::KubeGems => InstallPortal::KubeGems,
+            PortalName::Rancher => InstallPortal::Rancher,
         });
         form.is_chinese = !self.language.eq_ignore_ascii_case("en");
         form.is_full = self.form == "full";
@@ -546,7 +546,7 @@ pub struct ImportOptions {
     pub files: Vec<PathBuf>,
     /// Chart or operator that the files are for [default: detected]
     #[arg(long, value_name = "SOURCE", value_parser = source_parser())]
-    pub from: Option<Source>,
+    pub from: Option<SourceFormat>,
     /// Version of the running server, such as 7.2, or of its chart, such as chart-18.6.2
     #[arg(long, value_name = "VERSION")]
     pub source_version: Option<String>,
@@ -564,9 +564,9 @@ pub struct ImportOptions {
     pub format: Format,
 }
 
-fn source_parser() -> impl TypedValueParser<Value = Source> {
-    PossibleValuesParser::new(Source::ALL.iter().map(|source| source.name()))
-        .try_map(|name| Source::named(&name).ok_or("unknown source"))
+fn source_parser() -> impl TypedValueParser<Value = SourceFormat> {
+    PossibleValuesParser::new(SourceFormat::ALL.iter().map(|source| source.name()))
+        .try_map(|name| SourceFormat::named(&name).ok_or("unknown source"))
 }
 
 /// The options that set the timestamp in archives, so that they are reproducible.
@@ -597,10 +597,10 @@ pub struct PackageOptions {
     pub force: bool,
     /// Published hook image to use in the charts [default: a placeholder, which Helm refuses to install]
     #[arg(long, value_name = "REPOSITORY:TAG", value_parser = |text: &str| own_image(HOOK_IMAGE, text))]
-    pub hook_image_ref: Option<OwnImage>,
+    pub hook_image_ref: Option<MidshipsImage>,
     /// Published console image to use in the console chart
     #[arg(long, value_name = "REPOSITORY:TAG", value_parser = |text: &str| own_image(CONSOLE_IMAGE, text))]
-    pub console_image_ref: Option<OwnImage>,
+    pub console_image_ref: Option<MidshipsImage>,
     /// Which charts.
     #[command(flatten)]
     pub charts: ChartSelection,
@@ -610,7 +610,7 @@ pub struct PackageOptions {
 }
 
 /// Parses `REPOSITORY:TAG`, which a digest may follow.
-fn own_image(field: &'static str, text: &str) -> Result<OwnImage, &'static str> {
+fn own_image(field: &'static str, text: &str) -> Result<MidshipsImage, &'static str> {
     let name = text.split('@').next().unwrap_or_default();
     let is_plain = text
         .chars()
@@ -624,7 +624,7 @@ fn own_image(field: &'static str, text: &str) -> Result<OwnImage, &'static str> 
         Some((repository, tag))
             if is_plain && !repository.is_empty() && !tag.is_empty() && !tag.contains('/') =>
         {
-            Ok(OwnImage {
+            Ok(MidshipsImage {
                 field,
                 repository: repository.to_owned(),
                 tag: text[repository.len() + 1..].to_owned(),

@@ -75,61 +75,29 @@ mod values_file;
 mod versions;
 mod yaml;
 
-/// The former name of [`ChangePreview`].
-pub use change::ChangePreview as Answer;
-/// The former name of [`UpgradeChanges`].
-pub use change::UpgradeChanges as Changes;
-/// The former name of [`UpgradeSide`].
-pub use change::UpgradeSide as Side;
 pub use change::{ChangeError, ChangePreview, UpgradeChanges, UpgradeSide, change, shown};
 pub use chart::{Error, charts, charts_with, outputs, portal_charts, published_charts};
-/// The former name of [`FileDifference`].
-pub use disk::FileDifference as Difference;
 pub use disk::{DiskError, FileDifference, OutputPlan, check, check_files, write, write_files};
 pub use docs_url::{DocsUrl, DocsUrlError};
 pub use lint::{LintError, lint};
-/// The former name of [`ChangeEffect`].
-pub use midships_model::change::ChangeEffect as Effect;
-/// The former name of [`FieldChange`].
-pub use midships_model::change::FieldChange as Change;
 pub use midships_model::change::{ChangeEffect, FieldChange};
 pub use midships_model::model::ChartModel;
-/// The former name of [`ChartModel`].
-pub use midships_model::model::ChartModel as Model;
-/// The former name of [`UpgradeRisk`].
-pub use midships_model::risk::UpgradeRisk as Risk;
 pub use midships_model::risk::{RiskKind, UpgradeRisk};
-/// The former name of [`HelmRelease`].
-pub use midships_model::rules::HelmRelease as Release;
 pub use midships_model::rules::{
-    Finding, HelmRelease, Place, Related, RelatedLocation, Severity, SourceSpan, Suggestion,
+    Finding, HelmRelease, RelatedLocation, Severity, SourceSpan, Suggestion,
 };
-/// The former name of [`OfferingComparison`].
-pub use offering::OfferingComparison as Comparison;
-/// The former name of [`OfferingReadResult`].
-pub use offering::OfferingReadResult as Reading;
 pub use offering::{
     Icon, NarrowedField, Offering, OfferingComparison, OfferingError, OfferingReadResult,
     ReleaseUpgrade, UpgradeOutcome, icon_of, offering_schema,
 };
-/// The former name of [`MidshipsImage`].
-pub use own_image::MidshipsImage as OwnImage;
 pub use own_image::{CONSOLE_IMAGE, HOOK_IMAGE, MidshipsImage};
-/// The former name of [`InstallPortal`].
-pub use portal::InstallPortal as Portal;
 pub use portal::{InstallPortal, PortalForm};
 pub use redact::{Masker, has_secret, mask_findings};
 pub use registry::models;
 pub use rendered::Chart;
-/// The former name of [`CheckReport`].
-pub use report::CheckReport as Report;
 pub use report::{CheckReport, render, report_schema};
-/// The former name of [`ValuesReview`].
-pub use review::ValuesReview as Review;
 pub use review::{ValuesReview, review};
 pub use totals::ResourceTotals;
-/// The former name of [`ResourceTotals`].
-pub use totals::ResourceTotals as Totals;
 pub use validate::advisories::{end_of_life, rejected_directives};
 pub use validate::{
     CHECKS, ValidateError, decode, forbidden_changes, merged, validate, without_effect,

@@ -9,7 +9,6 @@ use crate::forms::{self, Language};
 
 /// A platform that draws an install form from the files of a chart.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum InstallPortal {
     /// The `OpenShift` console.
     OpenShift,
@@ -23,7 +22,6 @@ pub enum InstallPortal {
 
 /// The form that a chart carries for a portal.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct PortalForm {
     /// The portal that renders the form.
     pub portal: InstallPortal,

@@ -8,7 +8,6 @@ use crate::validate::{self, ValidateError, ValidationTarget, advisories};
 
 /// The result of validating the values of an install or upgrade.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct ValuesReview {
     /// Errors, then warnings.
     pub findings: Vec<Finding>,

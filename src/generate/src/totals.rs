@@ -9,7 +9,6 @@ use serde_json::Value;
 /// The resources of a release's long-running pods, including sidecars. Jobs and init containers are not counted.
 #[derive(Clone, Copy, Debug, Default, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 #[schemars(rename = "Totals")]
 pub struct ResourceTotals {
     /// Number of pods.

@@ -7,7 +7,8 @@ mod sample;
 
 use fastrand::Rng;
 use midships_generate::{
-    Answer, Offering, Reading, ReleaseUpgrade, RiskKind, Severity, UpgradeOutcome, change,
+    ChangePreview, Offering, OfferingReadResult, ReleaseUpgrade, RiskKind, Severity,
+    UpgradeOutcome, change,
 };
 use serde_json::{Value, json};
 
@@ -64,7 +65,9 @@ fn random_offering(random: &mut Rng, chart: &str) -> Offering {
             exposed.push(json!({"path": "persistence.storage.mode"}));
         }
         file["exposed"] = json!(exposed);
-        if let Reading::Offering(offering) = Offering::read(&file.to_string(), None, &[]).unwrap() {
+        if let OfferingReadResult::Offering(offering) =
+            Offering::read(&file.to_string(), None, &[]).unwrap()
+        {
             return *offering;
         }
     }
@@ -85,7 +88,7 @@ fn preview(old: (&Offering, &Value), new: (&Offering, &Value)) -> Option<bool> {
             .to_string()
     });
     match change(old.0.base(), &before, &after).unwrap() {
-        Answer::Changes(changes) if changes.refused() == 0 => Some(
+        ChangePreview::Changes(changes) if changes.refused() == 0 => Some(
             changes
                 .risks
                 .iter()

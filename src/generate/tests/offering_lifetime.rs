@@ -6,7 +6,9 @@ mod examples;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use midships_generate::{Answer, ChangeEffect, Offering, Reading, UpgradeOutcome, models};
+use midships_generate::{
+    ChangeEffect, ChangePreview, Offering, OfferingReadResult, UpgradeOutcome, models,
+};
 use midships_model::description::{ChartDescription, is_within};
 use regex::Regex;
 use serde_json::{Value, json};
@@ -20,8 +22,8 @@ fn file(chart: &str, rest: &str) -> String {
 /// The errors, or else the warnings.
 fn findings(chart: &str, rest: &str) -> Vec<String> {
     let findings = match Offering::read(&file(chart, rest), None, &[]).unwrap() {
-        Reading::Offering(offering) => offering.warnings().to_vec(),
-        Reading::Refused(findings) => findings,
+        OfferingReadResult::Offering(offering) => offering.warnings().to_vec(),
+        OfferingReadResult::Refused(findings) => findings,
     };
     assert!(
         findings.iter().all(|finding| finding.place.is_some()),
@@ -323,7 +325,7 @@ fn an_own_field_is_described_and_changed_like_any_other() {
             "{name}"
         );
     }
-    let Answer::Changes(changes) = offering
+    let ChangePreview::Changes(changes) = offering
         .change("costCenter: 1000", "{costCenter: 2000, tier: gold}")
         .unwrap()
     else {

@@ -6,7 +6,7 @@ mod examples;
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
-use midships_generate::{Answer, Offering, Reading, render};
+use midships_generate::{ChangePreview, Offering, OfferingReadResult, render};
 use midships_model::description::ChartDescription;
 use midships_model::rocketmq;
 use serde_json::{Value, json};
@@ -28,8 +28,8 @@ exposed:
 
 fn refused(text: &str) -> String {
     match Offering::read(text, None, &[]).unwrap() {
-        Reading::Offering(_) => "nothing\n".to_owned(),
-        Reading::Refused(findings) => {
+        OfferingReadResult::Offering(_) => "nothing\n".to_owned(),
+        OfferingReadResult::Refused(findings) => {
             let mut told = String::new();
             for finding in findings {
                 let place = finding.place.map(|place| (place.line, place.column));
@@ -144,8 +144,8 @@ fn tighter_bounds_hold_and_the_base_charts_rules_too() {
 fn a_change_of_the_size_says_what_each_field_that_it_sets_takes() {
     let offering = examples::named("order-queue");
     let told = |old: &str, new: &str| match offering.change(old, new).unwrap() {
-        Answer::Changes(changes) => serde_json::to_value(&changes).unwrap(),
-        Answer::Refused(side, findings) => panic!("{side:?}: {findings:?}"),
+        ChangePreview::Changes(changes) => serde_json::to_value(&changes).unwrap(),
+        ChangePreview::Refused(side, findings) => panic!("{side:?}: {findings:?}"),
     };
     let grown = told("", "size: medium\n");
     let effects: Vec<(&str, &str)> = grown["changes"]
@@ -267,13 +267,13 @@ fn a_picture_is_what_its_name_says_and_not_too_large() {
             bytes: bytes.to_vec(),
         };
         match Offering::read(&text, Some(&icon), &[]).unwrap() {
-            Reading::Offering(offering) => {
+            OfferingReadResult::Offering(offering) => {
                 let files = offering.chart().unwrap().files;
                 let about = String::from_utf8(files["Chart.yaml"].clone()).unwrap();
                 let icon = about.lines().find(|line| line.starts_with("icon: "));
                 icon.unwrap().to_owned()
             }
-            Reading::Refused(findings) => findings[0].to_string(),
+            OfferingReadResult::Refused(findings) => findings[0].to_string(),
         }
     };
     let png = b"\x89PNG\r\n\x1a\nrest";
@@ -480,7 +480,7 @@ fn what_makes_no_sense_is_refused_at_its_place() {
 #[test]
 fn a_refusal_is_shown_as_a_compiler_shows_it() {
     let text = GOOD.replace("maximum: 4", "maximum: 64");
-    let Reading::Refused(findings) = Offering::read(&text, None, &[]).unwrap() else {
+    let OfferingReadResult::Refused(findings) = Offering::read(&text, None, &[]).unwrap() else {
         panic!("64 groups are not refused");
     };
     insta::assert_snapshot!(render(&findings, &text, "queue.yaml", false));

@@ -5,7 +5,6 @@ use snafu::Snafu;
 /// An error that prevents an import from producing values.
 #[derive(Debug, Snafu)]
 #[snafu(visibility(pub(crate)))]
-#[non_exhaustive]
 pub enum Error {
     /// A file is not valid YAML or JSON.
     #[snafu(display("{file}: line {line}: {cause}"))]

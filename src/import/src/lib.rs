@@ -39,15 +39,7 @@ mod units;
 mod version;
 
 pub use error::Error;
-/// The former name of [`SourceFormat`].
-pub use options::SourceFormat as Source;
 pub use options::{Options, SourceFormat};
-/// The former name of [`AssumedValueEntry`].
-pub use report::AssumedValueEntry as DefaultEntry;
-/// The former name of [`KeyImportStatus`].
-pub use report::KeyImportStatus as Status;
-/// The former name of [`KeyReportEntry`].
-pub use report::KeyReportEntry as KeyEntry;
 pub use report::{AssumedValueEntry, KeyImportStatus, KeyReportEntry, Report};
 
 use deployment::ImportContext;
@@ -55,16 +47,12 @@ use input::ParsedInput;
 
 /// The result of an import.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct ImportResult {
     /// A values file that passes validation. Its first line is `# chart: NAME`.
     pub values: String,
     /// The status of each input key, and the next steps for the user.
     pub report: Report,
 }
-
-/// The former name of [`ImportResult`].
-pub use self::ImportResult as Imported;
 
 /// Imports one deployment from files, each given as its name and content.
 ///

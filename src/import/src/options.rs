@@ -2,7 +2,6 @@
 
 /// A chart, operator or file format that can be imported.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum SourceFormat {
     /// Resources of the Apache RocketMQ Operator.
     RocketmqOperator,
@@ -111,7 +110,6 @@ impl SourceFormat {
 
 /// Options that select a deployment, and supply facts that the input files lack.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Options {
     /// The source to import from. If `None`, it is detected.
     pub from: Option<SourceFormat>,

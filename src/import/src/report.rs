@@ -8,7 +8,6 @@ use serde_json::Value;
 /// The outcome of importing one input key.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum KeyImportStatus {
     /// The generated values have the same setting as the input key.
     Mapped,
@@ -23,7 +22,6 @@ pub enum KeyImportStatus {
 
 /// The report entry for one input key: whether it was imported, and to which field.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct KeyReportEntry {
     /// The file name, followed by the document number if the file has several documents.
     pub file: String,
@@ -40,7 +38,6 @@ pub struct KeyReportEntry {
 /// A generated value that does not come from an input key. It is usually a default of the imported
 /// chart or operator.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct AssumedValueEntry {
     /// The path of the field in the chart's values.
     pub field: String,
@@ -52,7 +49,6 @@ pub struct AssumedValueEntry {
 
 /// The status of every input key, the assumptions made, and the next steps for the user.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Report {
     /// The name of the chart, operator or file format that was imported.
     pub source: &'static str,

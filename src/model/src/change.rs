@@ -44,9 +44,6 @@ pub enum ChangeEffect {
     Nothing,
 }
 
-/// The former name of [`ChangeEffect`].
-pub use self::ChangeEffect as Effect;
-
 /// A field whose value changes.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -68,9 +65,6 @@ pub struct FieldChange {
     /// The same in Chinese.
     pub text_zh: String,
 }
-
-/// The former name of [`FieldChange`].
-pub use self::FieldChange as Change;
 
 /// The fields that change between two sets of values, defaults included, in the order of the model.
 #[must_use]

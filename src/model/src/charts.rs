@@ -1,8 +1,6 @@
 //! The models of all built-in charts.
 
-#[doc(hidden)]
 pub use crate::definition::ProductFacts;
-#[doc(hidden)]
 pub use crate::definitions::{CHART_COUNT, product, restart_refusal};
 use crate::model::ChartModel;
 use crate::{

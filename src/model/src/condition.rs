@@ -50,18 +50,12 @@ pub struct ConditionTerm {
     pub others: Vec<Value>,
 }
 
-/// The former name of [`ConditionTerm`].
-pub use self::ConditionTerm as Term;
-
 /// A condition: all of its terms must hold. Without terms it always holds.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct FieldCondition {
     /// The terms, at most one per field.
     pub terms: Vec<ConditionTerm>,
 }
-
-/// The former name of [`FieldCondition`].
-pub use self::FieldCondition as Condition;
 
 impl FieldCondition {
     /// Parses a condition.

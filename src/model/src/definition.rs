@@ -49,7 +49,6 @@ pub(crate) struct ServerDefinition {
 }
 
 /// How a product (Redis, RabbitMQ or RocketMQ) behaves, for code that serves all of them.
-#[doc(hidden)]
 #[derive(Debug)]
 #[allow(clippy::struct_excessive_bools, reason = "the answers are independent")]
 pub struct ProductFacts {

@@ -23,7 +23,6 @@ const fn entry<V: Default + Serialize>(definition: &'static ChartDefinition) -> 
 }
 
 /// The number of built-in charts. Every table of charts has this length, so none can omit a chart.
-#[doc(hidden)]
 pub const CHART_COUNT: usize = 9;
 
 static DEFINITIONS: [Entry; CHART_COUNT] = [
@@ -50,14 +49,12 @@ pub(crate) fn servers(chart: &str) -> Option<&'static ServerDefinition> {
 }
 
 /// The facts about the product that a chart installs, if it has servers.
-#[doc(hidden)]
 #[must_use]
 pub fn product(chart: &str) -> Option<&'static ProductFacts> {
     Some(servers(chart)?.product)
 }
 
 /// Returns why a rolling restart is unsafe or disabled with these values, or `None` if it is allowed.
-#[doc(hidden)]
 #[must_use]
 pub fn restart_refusal(chart: &str, values: &Value) -> Option<&'static str> {
     servers(chart).map_or(Some("this chart has no servers to restart"), |servers| {
@@ -79,7 +76,6 @@ impl VolumeForecastWindows {
 
 impl ChartDescription {
     /// The facts about the product that a built-in chart installs, if it has servers.
-    #[doc(hidden)]
     #[must_use]
     pub fn product(&self) -> Option<&'static ProductFacts> {
         product(&self.chart)

@@ -73,9 +73,6 @@ pub struct FieldDescription<'a> {
     pub visible: &'a FieldCondition,
 }
 
-/// The former name of [`FieldDescription`].
-pub use self::FieldDescription as Field;
-
 impl FieldDescription<'_> {
     /// Whether the field must be non-empty while its condition holds.
     #[must_use]
@@ -93,9 +90,6 @@ pub struct ChartDescription {
     /// The path and visibility condition of every group and field, in declaration order.
     places: Vec<(String, FieldCondition)>,
 }
-
-/// The former name of [`ChartDescription`].
-pub use self::ChartDescription as Description;
 
 impl ChartDescription {
     /// Describes a chart by the schema that `schemars` has derived.
@@ -174,7 +168,6 @@ impl ChartDescription {
     }
 
     /// The paths of all groups and fields.
-    #[doc(hidden)]
     pub fn paths(&self) -> impl Iterator<Item = &str> {
         self.places.iter().map(|(path, _)| path.as_str())
     }

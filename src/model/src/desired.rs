@@ -35,9 +35,6 @@ pub struct DesiredRelease<V> {
     pub values: V,
 }
 
-/// The former name of [`DesiredRelease`].
-pub use self::DesiredRelease as Desired;
-
 impl<V: Serialize> DesiredRelease<V> {
     /// The JSON to hash for the fingerprint that decides whether an interrupted operation can
     /// resume. It omits values that no operation depends on, and newer options while they are off.

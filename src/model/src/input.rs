@@ -11,14 +11,6 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 use snafu::{ResultExt, Snafu, ensure};
 
-/// The former name of [`ConnectionSecretContent`].
-pub use self::rendering::ConnectionSecretContent as Connection;
-/// The former name of [`LegacyDifferences`].
-pub use self::rendering::LegacyDifferences as Legacy;
-/// The former name of [`ManifestJson`].
-pub use self::rendering::ManifestJson as Manifest;
-/// The former name of [`RenderTimeInput`].
-pub use self::rendering::RenderTimeInput as Rendering;
 pub use self::rendering::{
     ConnectionSecretContent, INIT_PASSWORD, LegacyDifferences, ManifestJson, RenderTimeInput,
 };
@@ -32,7 +24,6 @@ pub type Keys<'a> = &'a dyn Fn(&str) -> Option<String>;
 
 /// Why a ConfigMap cannot be read.
 #[derive(Debug, Snafu)]
-#[non_exhaustive]
 pub enum Error {
     /// `desired.json` is missing or empty.
     #[snafu(display("it is empty"))]
@@ -61,7 +52,6 @@ pub enum Error {
 
 /// The hook's input for one revision of a release, as rendered by the chart.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct HookInput {
     /// The release's names and values. Deserialize the values into the chart's values struct.
     pub desired: DesiredRelease<Value>,
@@ -78,9 +68,6 @@ pub struct HookInput {
     /// The defaults that were set when the chart was published, or null.
     pub published: Value,
 }
-
-/// The former name of [`HookInput`].
-pub use self::HookInput as Input;
 
 impl HookInput {
     /// Reads the keys of a ConfigMap.
@@ -134,7 +121,6 @@ pub fn revision(key: Keys<'_>) -> Option<u64> {
 }
 
 /// The values in a ConfigMap, or null if it has none. This works even if they are from an incompatible version.
-#[doc(hidden)]
 #[must_use]
 pub fn stored_values(data: &BTreeMap<String, String>) -> Value {
     let document = data

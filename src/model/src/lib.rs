@@ -82,6 +82,5 @@ pub mod rocketmq;
 pub mod rocketmq_topic_transfer;
 pub mod rules;
 pub mod tls_change;
-#[doc(hidden)]
 pub mod view;
 pub mod zones;

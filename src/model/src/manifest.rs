@@ -10,29 +10,15 @@ pub use crate::midships_console::fleet::describe_fleet_pattern;
 
 /// The manifest fields that the hook reads, in addition to the templates.
 pub mod values {
-    /// The former name of [`ContinuousBackupFields`].
-    pub use crate::backup::continuous::ContinuousBackupFields as ContinuousBackup;
-    /// The former name of [`ContinuousBackupSettings`].
-    pub use crate::backup::continuous::ContinuousBackupSettings as Continuous;
     pub use crate::backup::continuous::{ContinuousBackupFields, ContinuousBackupSettings};
     pub use crate::fields::claims::PvcFields;
-    /// The former name of [`PvcFields`].
-    pub use crate::fields::claims::PvcFields as Claims;
     pub use crate::fields::self_healing::SelfHealingRestartFields;
-    /// The former name of [`SelfHealingRestartFields`].
-    pub use crate::fields::self_healing::SelfHealingRestartFields as HealingRestarts;
     pub use crate::fields::servers::ReleaseStopFields;
-    /// The former name of [`ReleaseStopFields`].
-    pub use crate::fields::servers::ReleaseStopFields as Stop;
     pub use crate::input::manifest_values::ManifestValues;
     pub use crate::rabbitmq::topology::TopologyFields;
     pub use crate::redis_cluster::replication::{ClusterReplication, TIME_PATTERN};
     pub use crate::redis_cluster::shards::ClientRedirectFields;
-    /// The former name of [`ClientRedirectFields`].
-    pub use crate::redis_cluster::shards::ClientRedirectFields as Redirects;
     pub use crate::rocketmq::access_control::{DeclaredUser, DeclaredUsers};
-    /// The former name of [`BrokerNamingScheme`].
-    pub use crate::rocketmq::brokers::BrokerNamingScheme as Naming;
     pub use crate::rocketmq::brokers::{BrokerFields, BrokerNamingScheme};
     pub use crate::rocketmq::name_servers::ExtraNameServers;
 }

@@ -79,9 +79,6 @@ pub struct ChartModel {
     estimate: fn(&Value, &[String]) -> Option<u32>,
 }
 
-/// The former name of [`ChartModel`].
-pub use self::ChartModel as Model;
-
 type CheckFn =
     fn(&Value, Option<&HelmRelease>, &ChartDescription) -> Result<Vec<Finding>, serde_json::Error>;
 

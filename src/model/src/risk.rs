@@ -36,9 +36,6 @@ pub struct UpgradeRisk {
     pub text_zh: String,
 }
 
-/// The former name of [`UpgradeRisk`].
-pub use self::UpgradeRisk as Risk;
-
 /// The changes of an upgrade with their risks. Its methods select changes by the paths of fields or groups, and do nothing if
 /// none of those changed.
 #[derive(Clone, Debug, PartialEq)]
@@ -48,9 +45,6 @@ pub struct UpgradeAssessment {
     /// The risks, most severe first.
     pub risks: Vec<UpgradeRisk>,
 }
-
-/// The former name of [`UpgradeAssessment`].
-pub use self::UpgradeAssessment as Assessment;
 
 impl UpgradeAssessment {
     /// Builds an assessment of `changes`: runs the chart's own `assess`, then adds the risks of the fields that all charts share.

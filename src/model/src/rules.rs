@@ -38,9 +38,6 @@ pub struct HelmRelease {
     pub namespace: String,
 }
 
-/// The former name of [`HelmRelease`].
-pub use self::HelmRelease as Release;
-
 /// The input of a rule's check.
 #[derive(Debug)]
 pub struct RuleInput<'a, V> {
@@ -49,9 +46,6 @@ pub struct RuleInput<'a, V> {
     /// The release, if known. Rules about object names are skipped without it.
     pub release: Option<&'a HelmRelease>,
 }
-
-/// The former name of [`RuleInput`].
-pub use self::RuleInput as Subject;
 
 /// One field that breaks a rule.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -93,9 +87,6 @@ pub struct RuleTestCase {
     /// The paths that the rule must report; empty if it must accept the values.
     pub paths: &'static [&'static str],
 }
-
-/// The former name of [`RuleTestCase`].
-pub use self::RuleTestCase as Example;
 
 /// A cross-field check on values of type `V`, in Rust and as a Helm template, with its messages and test cases.
 #[derive(Debug)]
@@ -168,9 +159,6 @@ pub struct SourceSpan {
     pub end_column: usize,
 }
 
-/// The former name of [`SourceSpan`].
-pub use self::SourceSpan as Place;
-
 /// A secondary location of a finding, such as another field that contributes to it.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct RelatedLocation {
@@ -181,9 +169,6 @@ pub struct RelatedLocation {
     /// A short note on how the field relates to the finding.
     pub label: String,
 }
-
-/// The former name of [`RelatedLocation`].
-pub use self::RelatedLocation as Related;
 
 /// A suggested edit to the user's file.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]

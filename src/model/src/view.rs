@@ -46,9 +46,6 @@ pub enum EnumFieldValue<T> {
     Unknown,
 }
 
-/// The former name of [`EnumFieldValue`].
-pub use self::EnumFieldValue as Choice;
-
 impl<T: Copy + PartialEq> EnumFieldValue<T> {
     /// Whether the field has this value.
     #[must_use]
@@ -323,7 +320,6 @@ impl Persistence<'_> {
 
 impl DesiredRelease<Value> {
     /// The typed view of these values.
-    #[doc(hidden)]
     #[must_use]
     pub fn view(&self) -> ReleaseValues<'_> {
         ReleaseValues(&self.values)

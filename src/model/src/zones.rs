@@ -40,9 +40,6 @@ pub struct QuorumMembers {
     pub component: Option<&'static str>,
 }
 
-/// The former name of [`QuorumMembers`].
-pub use self::QuorumMembers as Quorum;
-
 impl QuorumMembers {
     /// The number of voting members, read from `values`, which must include the defaults.
     #[must_use]

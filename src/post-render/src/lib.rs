@@ -39,28 +39,10 @@ mod yaml;
 
 pub use deny::Violation;
 pub use image::Mirror;
-/// The former name of [`ImageLockFile`].
-pub use lock::ImageLockFile as Lock;
 pub use lock::{ImageLockFile, LockError};
-/// The former name of [`DenyRule`].
-pub use policy::DenyRule as Deny;
-/// The former name of [`DigestPinning`].
-pub use policy::DigestPinning as Digests;
-/// The former name of [`FieldCheck`].
-pub use policy::FieldCheck as Check;
-/// The former name of [`ImageRewrites`].
-pub use policy::ImageRewrites as Images;
-/// The former name of [`PodPlacement`].
-pub use policy::PodPlacement as Placement;
-/// The former name of [`UnlockedImagePolicy`].
-pub use policy::UnlockedImagePolicy as Unlocked;
 pub use policy::{
     Annotations, DenyRule, DigestPinning, FieldCheck, ImageCheck, ImageRewrites, Labels,
     PodPlacement, Policy, PolicyError, PullSecrets, Selector, Toleration, UnlockedImagePolicy,
 };
 pub use schema::schema;
-/// The former name of [`DocumentError`].
-pub use stream::DocumentError as Faulty;
-/// The former name of [`StreamRejection`].
-pub use stream::StreamRejection as Refusal;
 pub use stream::{DocumentError, PostRenderer, StreamRejection};

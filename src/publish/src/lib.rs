@@ -34,44 +34,18 @@ mod timestamp;
 mod yaml;
 
 pub use crate::artifact::{Artifact, Blob};
-/// The former name of [`CaCertificates`].
-pub use crate::authorities::CaCertificates as Authorities;
 pub use crate::authorities::{CaCertificates, Error as AuthoritiesError};
 pub use crate::authorization::Error as AuthorizationError;
-/// The former name of [`ConnectionSettings`].
-pub use crate::connection::ConnectionSettings as Connection;
-/// The former name of [`NoResponseError`].
-pub use crate::connection::NoResponseError as NoAnswer;
 pub use crate::connection::{ConnectionSettings, NoResponseError, Protocol};
-/// The former name of [`CredentialsSource`].
-pub use crate::credentials::CredentialsSource as Login;
 pub use crate::credentials::{
     Credentials, CredentialsSource, Error as CredentialsError, without_line_end,
 };
-/// The former name of [`PublishedProgram`].
-pub use crate::image::PublishedProgram as Program;
 pub use crate::image::{Architecture, Error as ImageError, Image, PublishedProgram};
-/// The former name of [`RepositoryBaseUrl`].
-pub use crate::index::RepositoryBaseUrl as BaseAddress;
 pub use crate::index::{Error as IndexError, Index, RepositoryBaseUrl};
 pub use crate::metadata::{Dependency, Error as MetadataError, Maintainer, Metadata};
 pub use crate::multi_arch::{DuplicateArchitecture, image_artifacts};
 pub use crate::package::{Error as PackageError, Package};
-/// The former name of [`ProgressBars`].
-pub use crate::progress::ProgressBars as Bars;
-/// The former name of [`ProgressLines`].
-pub use crate::progress::ProgressLines as Lines;
-/// The former name of [`PushProgressReporter`].
-pub use crate::progress::PushProgressReporter as Progress;
 pub use crate::progress::{ProgressBars, ProgressLines, PushProgressReporter};
-/// The former name of [`OverwritePolicy`].
-pub use crate::registry::OverwritePolicy as Existing;
-/// The former name of [`PushOutcome`].
-pub use crate::registry::PushOutcome as Outcome;
-/// The former name of [`PushResult`].
-pub use crate::registry::PushResult as Pushed;
-/// The former name of [`TagState`].
-pub use crate::registry::TagState as Standing;
 pub use crate::registry::{
     Destination, Error as RegistryError, ImageName, OverwritePolicy, PushOutcome, PushResult,
     Registry, TagState,

@@ -12,8 +12,8 @@ use std::sync::Arc;
 use front::{Asks, Front, ROBOT, Rules, SECRET};
 use midships_publish::{
     Artifact, CaCertificates, ConnectionSettings, Credentials, CredentialsSource, Destination,
-    Outcome, OverwritePolicy, Package, ProgressLines, Protocol, PushProgressReporter, PushResult,
-    Registry, RegistryError, Timestamp,
+    OverwritePolicy, Package, ProgressLines, Protocol, PushOutcome, PushProgressReporter,
+    PushResult, Registry, RegistryError, Timestamp,
 };
 
 fn robot() -> Credentials {
@@ -73,11 +73,11 @@ async fn a_robot_pushes_with_a_password() {
     });
     assert_eq!(
         push(&front, robot()).await.unwrap().outcome,
-        Outcome::Created
+        PushOutcome::Created
     );
     assert_eq!(
         push(&front, robot()).await.unwrap().outcome,
-        Outcome::Unchanged
+        PushOutcome::Unchanged
     );
 
     let other = Credentials::basic(ROBOT, "other").unwrap();
@@ -114,7 +114,7 @@ async fn a_robot_pushes_with_a_token() {
     let front = Front::start(Rules::default());
     assert_eq!(
         push(&front, robot()).await.unwrap().outcome,
-        Outcome::Created
+        PushOutcome::Created
     );
     let manifest = "/v2/a/b/example/manifests/1.2.3";
     let (status, _) = front
@@ -157,7 +157,7 @@ async fn a_robot_pushes_with_a_token() {
     };
     assert_eq!(
         push(&front, identity).await.unwrap().outcome,
-        Outcome::Unchanged
+        PushOutcome::Unchanged
     );
 }
 
@@ -173,7 +173,7 @@ async fn a_token_that_expires_meanwhile_is_renewed() {
     let front = Front::start(rules.clone());
     assert_eq!(
         push(&front, robot()).await.unwrap().outcome,
-        Outcome::Created
+        PushOutcome::Created
     );
     // The same is refused when the token server says that its tokens last.
     let front = Front::start(Rules {
@@ -261,7 +261,7 @@ async fn a_certificate_of_a_private_authority_is_trusted_when_the_authority_is_g
     let pushed = push_over(&front, connection.clone(), robot())
         .await
         .unwrap();
-    assert_eq!(pushed.outcome, Outcome::Created);
+    assert_eq!(pushed.outcome, PushOutcome::Created);
 
     let by_name = front.address.replace("127.0.0.1", "localhost");
     let destination = Destination::parse(&format!("oci://{by_name}/a/b")).unwrap();

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex};
 
 use midships_publish::{
     Artifact, CaCertificates, ConnectionSettings, Credentials, CredentialsSource, Destination,
-    Image, Outcome, OverwritePolicy, Package, Protocol, PublishedProgram, PushProgressReporter,
+    Image, OverwritePolicy, Package, Protocol, PublishedProgram, PushOutcome, PushProgressReporter,
     Registry, RegistryError, TagState, Timestamp,
 };
 use server::Server;
@@ -86,7 +86,7 @@ async fn pushes_once_and_refuses_other_bytes_under_the_same_tag() {
         .push(&first, OverwritePolicy::Keep, &progress)
         .await
         .unwrap();
-    assert_eq!(pushed.outcome, Outcome::Created);
+    assert_eq!(pushed.outcome, PushOutcome::Created);
     assert_eq!(
         pushed.reference,
         format!("{}/a/b/example:1.2.3_4", server.address)
@@ -99,7 +99,7 @@ async fn pushes_once_and_refuses_other_bytes_under_the_same_tag() {
         .unwrap();
     assert_eq!(
         (again.outcome, &again.digest),
-        (Outcome::Unchanged, &pushed.digest)
+        (PushOutcome::Unchanged, &pushed.digest)
     );
 
     let refusal = registry
@@ -116,7 +116,7 @@ async fn pushes_once_and_refuses_other_bytes_under_the_same_tag() {
         .push(&second, OverwritePolicy::Replace, &progress)
         .await
         .unwrap();
-    assert_eq!(replaced.outcome, Outcome::Replaced);
+    assert_eq!(replaced.outcome, PushOutcome::Replaced);
     assert_eq!(
         registry.standing(&first).await.unwrap(),
         TagState::Different {

@@ -14,7 +14,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use midships_publish::{
     Artifact, CaCertificates, ConnectionSettings, Credentials, CredentialsSource, Destination,
-    Outcome, OverwritePolicy, Package, ProgressLines, Protocol, PushProgressReporter, Registry,
+    OverwritePolicy, Package, ProgressLines, Protocol, PushOutcome, PushProgressReporter, Registry,
     SigningKey, Timestamp,
 };
 use serde_json::Value;
@@ -121,7 +121,7 @@ async fn signs_once_and_keeps_the_signatures_of_others() {
         .unwrap();
 
     let signed = registry.sign(&chart, &first, &progress).await.unwrap();
-    assert_eq!(signed.outcome, Outcome::Created);
+    assert_eq!(signed.outcome, PushOutcome::Created);
     let tag = format!("{}.sig", pushed.digest.replace(':', "-"));
     assert_eq!(
         signed.reference,
@@ -130,15 +130,15 @@ async fn signs_once_and_keeps_the_signatures_of_others() {
     let again = registry.sign(&chart, &first, &progress).await.unwrap();
     assert_eq!(
         (again.outcome, again.digest),
-        (Outcome::Unchanged, signed.digest)
+        (PushOutcome::Unchanged, signed.digest)
     );
 
     let other = registry.sign(&chart, &second, &progress).await.unwrap();
-    assert_eq!(other.outcome, Outcome::Replaced);
+    assert_eq!(other.outcome, PushOutcome::Replaced);
     let again = registry.sign(&chart, &first, &progress).await.unwrap();
     assert_eq!(
         (again.outcome, again.digest),
-        (Outcome::Unchanged, other.digest)
+        (PushOutcome::Unchanged, other.digest)
     );
 
     let found = signatures(&server, &tag);
@@ -159,7 +159,7 @@ async fn signs_once_and_keeps_the_signatures_of_others() {
         .push(&chart, OverwritePolicy::Keep, &progress)
         .await
         .unwrap();
-    assert_eq!(same.outcome, Outcome::Unchanged);
+    assert_eq!(same.outcome, PushOutcome::Unchanged);
 }
 
 #[test]

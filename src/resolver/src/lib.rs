@@ -18,7 +18,6 @@ static SKIPS_MODULES: AtomicBool = AtomicBool::new(false);
 
 /// Restricts glibc to its built-in services, unless `MIDSHIPS_NSS_MODULES` is `1`. Call it before the program starts a thread.
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
-#[doc(hidden)]
 #[allow(unsafe_code, reason = "no safe interface overrides nsswitch.conf")]
 pub fn skip_modules() {
     use std::ffi::{c_char, c_int};
@@ -41,7 +40,6 @@ pub fn skip_modules() {
 
 /// Resolves a host name that only a disabled NSS module knows, such as an mDNS name. It runs the
 /// machine's `getent`, which can load that module safely.
-#[doc(hidden)]
 #[must_use]
 pub fn address_from_modules(host: &str) -> Option<IpAddr> {
     if !SKIPS_MODULES.load(Ordering::Relaxed)

@@ -66,7 +66,7 @@ fn every_field_of_a_selector_must_match_exactly() {
         (["", "sho", ""], &[]),
     ] {
         let [address, name, user] = fields.map(|it| (!it.is_empty()).then(|| it.to_owned()));
-        let selector = Selector {
+        let selector = ClientSelector {
             address,
             name,
             user,

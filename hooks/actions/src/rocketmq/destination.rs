@@ -16,7 +16,6 @@ use super::survey::POP_SERVICE;
 /// How a group's consumers receive messages, which decides the retry topic that they read.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub enum ConsumerType {
     /// The push consumers of the remoting clients, which read one retry topic per group.
     Push,

@@ -9,16 +9,16 @@ use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
 use midships_answers::{Column, Problem, printable, table};
-use midships_client_kubernetes::Refusal;
+use midships_client_kubernetes::UserFacingError;
 use midships_client_rocketmq::request::TOOLS_GROUP;
 use midships_client_rocketmq::{
     MessageReply, MessageRequest, Request, StoredMessage, SubscriptionGroup, TopicConfiguration,
 };
 use midships_engine::step::Problem as Failure;
-use midships_engine::task::Control;
-use midships_questions_rocketmq::Scope;
+use midships_engine::task::TaskHandle;
+use midships_questions_rocketmq::QueryScope;
 use midships_questions_rocketmq::dead_letters::{READABLE, original_topic, parked, topic_of};
-use midships_questions_rocketmq::masters::{Brokers, Master, masters};
+use midships_questions_rocketmq::masters::{BrokerTransport, Master, masters};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -103,7 +103,7 @@ pub(super) trait ResendJobContext {
     fn pause(&self) -> Result<(), Failure>;
 }
 
-impl ResendJobContext for Control {
+impl ResendJobContext for TaskHandle {
     fn checkpoint(&self) -> ResendCheckpoint {
         Self::checkpoint(self).unwrap_or_default()
     }
@@ -148,23 +148,23 @@ impl Resend {
     /// Plans the resend of the group's current dead letters. With `is_repeat`, also includes those
     /// that were resent before.
     pub fn plan<'a>(
-        brokers: &'a dyn Brokers,
-        scope: &'a Scope,
+        brokers: &'a dyn BrokerTransport,
+        scope: &'a QueryScope,
         group: &'a str,
         is_repeat: bool,
-    ) -> LocalBoxFuture<'a, Result<Self, Refusal>> {
+    ) -> LocalBoxFuture<'a, Result<Self, UserFacingError>> {
         Self::plan_for(brokers, scope, group, is_repeat, None)
     }
 
     /// Like [`Self::plan`], for consumers of a given type. If `consumer_type` is `None`, it is
     /// inferred from the connected consumers and the existing retry topics.
     pub fn plan_for<'a>(
-        brokers: &'a dyn Brokers,
-        scope: &'a Scope,
+        brokers: &'a dyn BrokerTransport,
+        scope: &'a QueryScope,
         group: &'a str,
         is_repeat: bool,
         consumer_type: Option<ConsumerType>,
-    ) -> LocalBoxFuture<'a, Result<Self, Refusal>> {
+    ) -> LocalBoxFuture<'a, Result<Self, UserFacingError>> {
         Box::pin(async move {
             let masters = all_masters(brokers, scope, group).await?;
             let mut queues = Vec::new();
@@ -179,7 +179,7 @@ impl Resend {
                         continue;
                     }
                     if is_ordered(master, group).await.map_err(unanswered)? {
-                        return Err(Refusal::conflict(format!(
+                        return Err(UserFacingError::conflict(format!(
                             "group {} consumes in order, so brokers would return a resent message to its dead letters; read them with \
                              `rocketmq dead-letters --body`, and let the application handle them",
                             printable(group)
@@ -206,7 +206,7 @@ impl Resend {
         })
     }
 
-    async fn choose_retry_topics(&mut self, masters: &[Master<'_>]) -> Result<(), Refusal> {
+    async fn choose_retry_topics(&mut self, masters: &[Master<'_>]) -> Result<(), UserFacingError> {
         let group = &self.group;
         let mut found = Vec::new();
         for master in masters {
@@ -236,7 +236,9 @@ impl Resend {
                     .await
                     .map_err(unanswered)?
             {
-                return Err(Refusal::conflict(format!("{obstacle}; {POP_REMEDY}")));
+                return Err(UserFacingError::conflict(format!(
+                    "{obstacle}; {POP_REMEDY}"
+                )));
             }
             if self.consumer_type != Some(ConsumerType::Pop) {
                 topics.push(push_topic(group));
@@ -317,17 +319,17 @@ impl Resend {
     /// Resends the dead letters from within a Job, and returns a summary.
     pub fn run<'a>(
         &'a self,
-        brokers: &'a dyn Brokers,
-        scope: &'a Scope,
-        control: &'a Control,
+        brokers: &'a dyn BrokerTransport,
+        scope: &'a QueryScope,
+        control: &'a TaskHandle,
     ) -> LocalBoxFuture<'a, Result<String, Failure>> {
         Box::pin(self.run_in(brokers, scope, control))
     }
 
     pub(super) async fn run_in(
         &self,
-        brokers: &dyn Brokers,
-        scope: &Scope,
+        brokers: &dyn BrokerTransport,
+        scope: &QueryScope,
         job: &dyn ResendJobContext,
     ) -> Result<String, Failure> {
         let mut run = ResendRun {
@@ -412,8 +414,8 @@ struct ResendRun<'a> {
 impl ResendRun<'_> {
     async fn attempt(
         &mut self,
-        brokers: &dyn Brokers,
-        scope: &Scope,
+        brokers: &dyn BrokerTransport,
+        scope: &QueryScope,
     ) -> Result<String, AttemptError> {
         let Resend { group, queues, .. } = self.resend;
         let (found, mut problems) = masters(brokers, scope).await;

@@ -11,11 +11,11 @@ use std::str::FromStr;
 use futures::future::{LocalBoxFuture, try_join_all};
 use futures::{StreamExt, TryStreamExt, stream};
 use midships_answers::{Column, Problem, or_nothing, printable, table};
-use midships_client_kubernetes::Refusal;
+use midships_client_kubernetes::UserFacingError;
 use midships_client_rocketmq::system::{DEAD_LETTER_PREFIX, RETRY_PREFIX};
 use midships_client_rocketmq::{MessageRequest, Request};
-use midships_questions_rocketmq::Scope;
-use midships_questions_rocketmq::masters::{Brokers, Master};
+use midships_questions_rocketmq::QueryScope;
+use midships_questions_rocketmq::masters::{BrokerTransport, Master};
 use serde::Serialize;
 use serde_json::json;
 
@@ -27,7 +27,6 @@ const AT_ONCE: usize = 16;
 
 /// The position from which a consumer group continues after a reset.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum ResetTarget {
     /// The oldest stored message.
     Start,
@@ -39,12 +38,8 @@ pub enum ResetTarget {
     Offsets(Vec<ResetPosition>),
 }
 
-/// The former name of [`ResetTarget`].
-pub use self::ResetTarget as Target;
-
 /// An offset in one queue, written `TOPIC/BROKER/QUEUE=OFFSET`.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct ResetPosition {
     /// The name of the topic that the queue belongs to.
     pub topic: String,
@@ -55,9 +50,6 @@ pub struct ResetPosition {
     /// The offset of the message that is consumed next.
     pub offset: u64,
 }
-
-/// The former name of [`ResetPosition`].
-pub use self::ResetPosition as Position;
 
 impl fmt::Display for ResetPosition {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -108,19 +100,16 @@ pub struct OffsetReset {
     moves: Vec<OffsetChange>,
 }
 
-/// The former name of [`OffsetReset`].
-pub use self::OffsetReset as Reset;
-
 impl OffsetReset {
     /// Plans the reset of a group's offsets in the topic that `scope` names. If it names none, the
     /// reset covers all topics in which the group has an offset, except retry and dead-letter
     /// topics.
     pub fn plan<'a>(
-        brokers: &'a dyn Brokers,
-        scope: &'a Scope,
+        brokers: &'a dyn BrokerTransport,
+        scope: &'a QueryScope,
         group: &'a str,
         target: &'a ResetTarget,
-    ) -> LocalBoxFuture<'a, Result<Self, Refusal>> {
+    ) -> LocalBoxFuture<'a, Result<Self, UserFacingError>> {
         Box::pin(async move {
             let masters = stopped_masters(brokers, scope, group).await?;
             let topics = topics(&masters, scope, group, target)?;
@@ -147,7 +136,7 @@ impl OffsetReset {
                     })
                 };
                 if let Some(wrong) = positions.iter().find(|it| !fits(it)) {
-                    return Err(Refusal::conflict(format!(
+                    return Err(UserFacingError::conflict(format!(
                         "--offsets: {} names no queue, or is past its end; `rocketmq offsets` lists the queues",
                         printable(wrong.to_string())
                     )));
@@ -252,13 +241,13 @@ impl OffsetReset {
     /// changed since the plan, because the undo command would then be wrong.
     pub fn apply<'a>(
         &'a self,
-        brokers: &'a dyn Brokers,
-        scope: &'a Scope,
-    ) -> LocalBoxFuture<'a, Result<String, Refusal>> {
+        brokers: &'a dyn BrokerTransport,
+        scope: &'a QueryScope,
+    ) -> LocalBoxFuture<'a, Result<String, UserFacingError>> {
         Box::pin(async move {
             let masters = stopped_masters(brokers, scope, &self.group).await?;
             if self.differs(&masters, |it| it.from).is_some() {
-                return Err(Refusal::conflict(
+                return Err(UserFacingError::conflict(
                     "the group's offsets have changed since the preview; stop its consumers, and run this again",
                 ));
             }
@@ -273,7 +262,7 @@ impl OffsetReset {
                 self.write(master, to, with_pop_service.contains(&master.name))
             });
             let partly = |why: &dyn fmt::Display| {
-                Refusal::unusable(format!(
+                UserFacingError::unusable(format!(
                     "{why}. Some offsets may have changed; run this again, or the undo command above"
                 ))
             };
@@ -345,7 +334,7 @@ impl OffsetReset {
 async fn with_pop_service(
     masters: &[Master<'_>],
     group: &str,
-) -> Result<BTreeSet<String>, Refusal> {
+) -> Result<BTreeSet<String>, UserFacingError> {
     let mut names = BTreeSet::new();
     for master in masters {
         let settings = master.configuration().await.map_err(unanswered)?;
@@ -362,7 +351,7 @@ async fn with_pop_service(
             continue;
         }
         if !is_on("useServerSideResetOffset") {
-            return Err(Refusal::conflict(format!(
+            return Err(UserFacingError::conflict(format!(
                 "brokers.configuration: {} has {POP_SERVICE} without useServerSideResetOffset, so pop and gRPC consumers would ignore \
                  the new offsets; set useServerSideResetOffset to true, upgrade, and run this again",
                 master.name
@@ -374,17 +363,17 @@ async fn with_pop_service(
 }
 
 async fn stopped_masters<'a>(
-    brokers: &'a dyn Brokers,
-    scope: &'a Scope,
+    brokers: &'a dyn BrokerTransport,
+    scope: &'a QueryScope,
     group: &str,
-) -> Result<Vec<Master<'a>>, Refusal> {
+) -> Result<Vec<Master<'a>>, UserFacingError> {
     let masters = all_masters(brokers, scope, group).await?;
     let clients = try_join_all(masters.iter().map(|master| master.clients(group)))
         .await
         .map_err(unanswered)?;
     let clients: BTreeSet<_> = clients.into_iter().flatten().collect();
     match clients.first() {
-        Some(client) => Err(Refusal::conflict(format!(
+        Some(client) => Err(UserFacingError::conflict(format!(
             "group {} has {} connected consumers, such as {}, which would overwrite the new offsets; stop them first",
             printable(group),
             clients.len(),
@@ -396,10 +385,10 @@ async fn stopped_masters<'a>(
 
 fn topics<'a>(
     masters: &'a [Master<'_>],
-    scope: &'a Scope,
+    scope: &'a QueryScope,
     group: &str,
     target: &'a ResetTarget,
-) -> Result<BTreeSet<&'a str>, Refusal> {
+) -> Result<BTreeSet<&'a str>, UserFacingError> {
     let mut topics: BTreeSet<&str> = match (target, &scope.topic) {
         (ResetTarget::Offsets(positions), _) => {
             return Ok(positions.iter().map(|it| it.topic.as_str()).collect());
@@ -425,11 +414,11 @@ fn topics<'a>(
     });
     match &scope.topic {
         _ if !topics.is_empty() => Ok(topics),
-        Some(topic) => Err(Refusal::absent(format!(
+        Some(topic) => Err(UserFacingError::absent(format!(
             "--topic: topic {} does not exist; `rocketmq topics` lists the topics",
             printable(topic)
         ))),
-        None => Err(Refusal::conflict(format!(
+        None => Err(UserFacingError::conflict(format!(
             "group {} has no offsets on the brokers; name a topic with --topic. Broadcasting consumers keep their offsets themselves",
             printable(group)
         ))),

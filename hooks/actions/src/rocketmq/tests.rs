@@ -7,19 +7,21 @@ use futures::FutureExt;
 use futures::future::LocalBoxFuture;
 use midships_client_rocketmq::{
     Answer, BrokerGroup, CallError, ClientConnection, ClusterInfo, ConsumerConnections,
-    ConsumerOffsets, MessageReply, MessageRequest, ProductVersion, QueueExtent, Reply, Request,
-    StoredMessage, SubscriptionGroup, SubscriptionGroups, TopicConfiguration, TopicConfigurations,
-    TopicStatistics,
+    ConsumerOffsets, MessageReply, MessageRequest, ProductVersion, QueueOffsetRange, Reply,
+    Request, StoredMessage, SubscriptionGroup, SubscriptionGroups, TopicConfiguration,
+    TopicConfigurations, TopicStatistics,
 };
 use midships_engine::step::Problem;
-use midships_questions_rocketmq::Scope;
+use midships_questions_rocketmq::QueryScope;
 use midships_questions_rocketmq::dead_letters::DeadLetters;
-use midships_questions_rocketmq::masters::Brokers;
-use midships_questions_rocketmq::search::{Consumption, FoundMessage, Messages, Search};
+use midships_questions_rocketmq::masters::BrokerTransport;
+use midships_questions_rocketmq::search::{
+    ConsumptionState, FoundMessage, SearchCriteria, SearchResult,
+};
 
 use super::destination::ConsumerType;
 use super::resend::{Resend, ResendCheckpoint, ResendJobContext};
-use super::reset::{Reset, Target};
+use super::reset::{OffsetReset, ResetTarget};
 
 const DEAD: &str = "%DLQ%billing";
 const RETRY: &str = "%RETRY%billing";
@@ -52,10 +54,10 @@ fn done<T>(work: impl Future<Output = T>) -> T {
     work.now_or_never().unwrap()
 }
 
-fn scope() -> Scope {
-    Scope {
+fn scope() -> QueryScope {
+    QueryScope {
         name_servers: vec!["names:9876".to_owned()],
-        ..Scope::default()
+        ..QueryScope::default()
     }
 }
 
@@ -125,10 +127,10 @@ impl Broker {
     }
 
     fn find(&self, id: Option<&str>, key: Option<&str>) -> Vec<FoundMessage> {
-        let mut search = Search::default();
+        let mut search = SearchCriteria::default();
         (search.id, search.key) = (id.map(str::to_owned), key.map(str::to_owned));
         search.limit = 50;
-        let found = done(Messages::ask(self, &scope(), &search));
+        let found = done(SearchResult::ask(self, &scope(), &search));
         assert_eq!(found.problems, []);
         found.messages
     }
@@ -169,12 +171,12 @@ impl Broker {
         done(resend.run_in(self, &scope(), self))
     }
 
-    fn reset(&self, target: &Target) -> Reset {
-        done(Reset::plan(self, &scope(), "billing", target)).unwrap()
+    fn reset(&self, target: &ResetTarget) -> OffsetReset {
+        done(OffsetReset::plan(self, &scope(), "billing", target)).unwrap()
     }
 }
 
-impl Brokers for Broker {
+impl BrokerTransport for Broker {
     fn groups(&self) -> usize {
         1 + self.down
     }
@@ -216,9 +218,9 @@ impl Brokers for Broker {
             }),
             Request::ConsumerOffsets => Reply::ConsumerOffsets(self.offsets.borrow().clone()),
             Request::TopicStatistics { topic } => {
-                let queue = QueueExtent {
+                let queue = QueueOffsetRange {
                     maximum_offset: self.read(topic).len().try_into().unwrap(),
-                    ..QueueExtent::default()
+                    ..QueueOffsetRange::default()
                 };
                 Reply::TopicStatistics(TopicStatistics {
                     queues: vec![queue],
@@ -459,7 +461,12 @@ fn ordered_running_and_unknown_groups_are_refused() {
     };
     assert!(resend("billing").contains("consumes in order"));
     assert!(resend("biling").contains("does not exist"));
-    let reset = done(Reset::plan(&broker, &scope(), "billing", &Target::End));
+    let reset = done(OffsetReset::plan(
+        &broker,
+        &scope(),
+        "billing",
+        &ResetTarget::End,
+    ));
     assert!(reset.unwrap_err().detail.contains("stop them first"));
 }
 
@@ -488,7 +495,7 @@ fn resets_and_searches_start_exactly_at_their_time_and_the_undo_restores_the_off
                 .unwrap()
                 .unsigned_abs()
         };
-        let reset = broker.reset(&Target::Time(time));
+        let reset = broker.reset(&ResetTarget::Time(time));
         done(reset.apply(&broker, &scope())).unwrap();
         assert_eq!(offset(), earlier as u64, "seed {seed}");
         let undo: Vec<_> = reset
@@ -498,19 +505,19 @@ fn resets_and_searches_start_exactly_at_their_time_and_the_undo_restores_the_off
             .collect();
         done(
             broker
-                .reset(&Target::Offsets(undo))
+                .reset(&ResetTarget::Offsets(undo))
                 .apply(&broker, &scope()),
         )
         .unwrap();
         assert_eq!(offset(), before, "seed {seed}");
 
-        let mut search = Search::default();
+        let mut search = SearchCriteria::default();
         (search.since, search.limit) = (Some(time), 40);
-        let topic = Scope {
+        let topic = QueryScope {
             topic: Some("orders".to_owned()),
             ..scope()
         };
-        let found = done(Messages::ask(&broker, &topic, &search));
+        let found = done(SearchResult::ask(&broker, &topic, &search));
         let offsets: Vec<_> = found.messages.iter().map(|it| it.message.offset).collect();
         let expected: Vec<_> = all[earlier..].iter().take(40).map(|it| it.offset).collect();
         assert_eq!(
@@ -526,7 +533,7 @@ fn a_reset_is_refused_if_the_group_has_run_since_the_preview() {
     let broker = Broker::with_dead_letters(0, "orders");
     (0..3).for_each(|_| broker.store("orders", StoredMessage::default()));
     broker.commit("billing", "orders", 1);
-    let reset = broker.reset(&Target::End);
+    let reset = broker.reset(&ResetTarget::End);
     broker.commit("billing", "orders", 2);
     assert!(done(reset.apply(&broker, &scope())).is_err());
     assert_eq!(
@@ -584,16 +591,16 @@ fn a_dead_letter_is_found_on_any_broker() {
     broker.store("orders", message("A1", ""));
     broker.commit("billing", "orders", 1);
     let state = || broker.find(Some("A1"), None)[0].groups["billing"];
-    assert_eq!(state(), Consumption::Consumed);
+    assert_eq!(state(), ConsumptionState::Consumed);
     for holder in [other, &broker, other] {
         holder.store(DEAD, message("A1", ""));
-        assert_eq!(state(), Consumption::DeadLetter);
+        assert_eq!(state(), ConsumptionState::DeadLetter);
         holder.commit("TOOLS_CONSUMER", DEAD, holder.read(DEAD).len() as u64);
-        assert_eq!(state(), Consumption::Resent);
+        assert_eq!(state(), ConsumptionState::Resent);
     }
     // A resend takes this dead letter again, because the offset belongs to messages that the broker has lost.
     other.commit("TOOLS_CONSUMER", DEAD, 9);
-    assert_eq!(state(), Consumption::DeadLetter);
+    assert_eq!(state(), ConsumptionState::DeadLetter);
 }
 
 #[test]
@@ -702,12 +709,18 @@ fn a_reset_reaches_the_key_value_pop_service_or_is_refused() {
     for committed in [0, 2] {
         let broker = broker(true);
         broker.commit("billing", "orders", committed);
-        done(broker.reset(&Target::Start).apply(&broker, &scope())).unwrap();
+        done(broker.reset(&ResetTarget::Start).apply(&broker, &scope())).unwrap();
         let offset = broker.offsets.borrow().offset("billing", "orders", 0);
         assert_eq!((broker.popped.get(), offset), (None, Some(0)));
     }
     let broker = broker(false);
     broker.commit("billing", "orders", 2);
-    let refusal = done(Reset::plan(&broker, &scope(), "billing", &Target::Start)).unwrap_err();
+    let refusal = done(OffsetReset::plan(
+        &broker,
+        &scope(),
+        "billing",
+        &ResetTarget::Start,
+    ))
+    .unwrap_err();
     assert!(refusal.detail.contains("set useServerSideResetOffset"));
 }

@@ -38,22 +38,8 @@ mod topics;
 mod watch;
 
 pub use self::group::BrokerGroupRestorePlan;
-/// The former name of [`BrokerGroupRestorePlan`].
-pub use self::group::BrokerGroupRestorePlan as GroupPlan;
-pub use self::log_copy::{MessageCounts, MessageCounts as Ledger};
-/// The former name of [`ContinuousBackup`].
-pub use self::plan::ContinuousBackup as Recording;
-/// The former name of [`MessageRestorePlan`].
-pub use self::plan::MessageRestorePlan as Plan;
-/// The former name of [`RestoreTime`].
-pub use self::plan::RestoreTime as Point;
+pub use self::log_copy::MessageCounts;
 pub use self::plan::{ContinuousBackup, MessageRestorePlan, RestoreTime};
 pub use self::recorder::record;
-/// The former name of [`BrokerEndpoints`].
-pub use self::survey::BrokerEndpoints as Brokers;
-pub use self::survey::{
-    BrokerDiscovery as Site, BrokerDiscovery, BrokerEndpoints, BrokerStatus as Member, BrokerStatus,
-};
+pub use self::survey::{BrokerDiscovery, BrokerEndpoints, BrokerStatus};
 pub use self::tables::BrokerStateTables;
-/// The former name of [`BrokerStateTables`].
-pub use self::tables::BrokerStateTables as Tables;

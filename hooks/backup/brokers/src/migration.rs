@@ -20,7 +20,7 @@ mod source;
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use midships_model::rabbitmq::Values;
 
 use self::cluster::ManagementApi;
@@ -28,7 +28,7 @@ use self::record::MigrationState;
 use self::report::MigrationReport;
 use self::session::MigrationSession;
 use self::source::SourceCluster;
-pub use self::source::{SourceSecretMounts, SourceSecretMounts as Mounts};
+pub use self::source::SourceSecretMounts;
 use crate::block_on;
 use crate::rabbitmq::RabbitmqDefinitionsClient;
 
@@ -38,7 +38,7 @@ use crate::rabbitmq::RabbitmqDefinitionsClient;
 /// # Errors
 /// When the migration is refused or cancelled, or messages remain on the source.
 pub fn run(
-    control: &Control,
+    control: &TaskHandle,
     (target, values): (&RabbitmqDefinitionsClient, &Values),
     mounts: &SourceSecretMounts,
     deadline: Instant,
@@ -96,7 +96,7 @@ async fn migrate(session: &mut MigrationSession<'_>, deadline: Instant) -> Resul
     drain::preview(session).await
 }
 
-async fn cancellation(control: &Control) -> Result<String> {
+async fn cancellation(control: &TaskHandle) -> Result<String> {
     loop {
         control.advance(0)?;
         tokio::time::sleep(Duration::from_millis(200)).await;

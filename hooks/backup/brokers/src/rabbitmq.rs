@@ -38,9 +38,6 @@ pub struct RabbitmqDefinitionsClient {
     pub plugins: Vec<String>,
 }
 
-/// The former name of [`RabbitmqDefinitionsClient`].
-pub use self::RabbitmqDefinitionsClient as Rabbitmq;
-
 impl RabbitmqDefinitionsClient {
     /// Wraps the release so that a restore also grants the administrator `name` access to the
     /// restored virtual hosts.

@@ -30,9 +30,6 @@ pub struct RocketmqMetadataClient {
     pub desired: DesiredRelease,
 }
 
-/// The former name of [`RocketmqMetadataClient`].
-pub use self::RocketmqMetadataClient as Rocketmq;
-
 /// The current master of a group.
 struct Master<'a> {
     broker: &'a Broker,

@@ -16,7 +16,6 @@ const SEPARATE_FIELDS: u8 = 1;
 
 /// A value that the target's `RESTORE` accepts.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct ConvertedValue {
     /// The RDB type byte after the conversion.
     pub kind: u8,

@@ -10,7 +10,6 @@ pub type Sink<'s> = &'s mut dyn FnMut(Element<'_>) -> io::Result<()>;
 /// A value decodes into *records*, such as the members of a set. A record consists of *words*,
 /// which are the arguments of the command that adds it, in order.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum DecodableType {
     /// A string: one record of one word.
     String,
@@ -58,7 +57,6 @@ impl DecodableType {
 
 /// A part of a decoded value.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub enum Element<'a> {
     /// Starts a record, such as one hash field with its value, that has this many command
     /// arguments.
@@ -83,7 +81,6 @@ pub enum Element<'a> {
 /// Commands cannot recreate everything about a consumer group, such as pending entries that were trimmed. Instead, `RESTORE` the
 /// skeleton, add the entries, and finish with `XSETID`.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct StreamSkeleton {
     /// The RDB type byte of the serialized stream.
     pub kind: u8,

@@ -25,26 +25,10 @@ mod text;
 mod value;
 
 pub use convert::ConvertedValue;
-/// The former name of [`ConvertedValue`].
-pub use convert::ConvertedValue as Converted;
-/// The former name of [`DecodableType`].
-pub use element::DecodableType as Shape;
-/// The former name of [`StreamSkeleton`].
-pub use element::StreamSkeleton as Skeleton;
 pub use element::{DecodableType, Element, Sink, StreamSkeleton};
 pub use error::Error;
 pub use format::RdbVersion;
-/// The former name of [`RdbVersion`].
-pub use format::RdbVersion as Format;
 pub use input::MAX_STRING;
 pub use payload::DumpPayloadWriter;
-/// The former name of [`DumpPayloadWriter`].
-pub use payload::DumpPayloadWriter as Payload;
-/// The former name of [`FileMetadata`].
-pub use reader::FileMetadata as Origin;
-/// The former name of [`KeyAttributes`].
-pub use reader::KeyAttributes as Key;
 pub use reader::{FileMetadata, Item, KeyAttributes, Reader};
-/// The former name of [`ValueSummary`].
-pub use value::ValueSummary as Value;
 pub use value::{ValueSummary, allocation};

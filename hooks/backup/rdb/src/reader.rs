@@ -56,7 +56,6 @@ pub enum Item {
 
 /// The metadata that an RDB file records about its creation.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct FileMetadata {
     /// When the snapshot started, in Unix seconds.
     pub created: Option<i64>,

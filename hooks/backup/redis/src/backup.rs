@@ -7,10 +7,10 @@ use midships_backup::Result;
 use midships_backup::codec::damaged;
 use midships_backup::draft::{BackupDestination, BackupWriter, ObjectWriter};
 use midships_backup::manifest::{BackupContents, BackupFile, Manifest};
-use midships_client_redis::size::Size;
+use midships_client_redis::size::DataSetSize;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
-use midships_rdb::{Error, Origin, RdbVersion, Reader};
+use midships_engine::task::TaskHandle;
+use midships_rdb::{Error, FileMetadata, RdbVersion, Reader};
 
 use crate::connection::unavailable;
 use crate::snapshot::{Snapshot, SnapshotRequest};
@@ -27,7 +27,7 @@ const ATTEMPTS: u32 = 3;
 /// # Errors
 /// When the servers are not ready, or repeated attempts fail.
 pub fn create(
-    control: &Control,
+    control: &TaskHandle,
     servers: &ServerEndpoints,
     destination: &BackupDestination,
     write_pause: Duration,
@@ -67,7 +67,7 @@ pub fn create(
 /// Stores one snapshot per shard in the unfinished backup. Without a write pause, `streams` shards
 /// are read at a time.
 pub(crate) fn capture(
-    control: &Control,
+    control: &TaskHandle,
     servers: &ServerEndpoints,
     shards: &[Shard],
     draft: &BackupWriter,
@@ -109,7 +109,7 @@ pub(crate) fn capture(
 
 /// Chooses a replica that has every write from before the backup, or else the master.
 pub(crate) fn request(
-    control: &Control,
+    control: &TaskHandle,
     servers: &ServerEndpoints,
     shard: &Shard,
 ) -> Result<SnapshotRequest> {
@@ -129,7 +129,7 @@ pub(crate) fn request(
 
 /// Uploads the bytes of a snapshot while the RDB reader consumes them.
 struct UploadingReader<'a> {
-    control: &'a Control,
+    control: &'a TaskHandle,
     snapshot: Snapshot,
     writer: ObjectWriter<'a>,
     failure: Option<Problem>,
@@ -149,7 +149,7 @@ impl Read for UploadingReader<'_> {
 }
 
 pub(crate) fn store(
-    control: &Control,
+    control: &TaskHandle,
     draft: &BackupWriter,
     index: usize,
     shard: &Shard,
@@ -194,7 +194,7 @@ pub(crate) fn store(
         ("usedMemory", Some(server.text("used_memory").to_owned())),
         (
             PERMANENT_KEYS,
-            Size::of(&server.info)
+            DataSetSize::of(&server.info)
                 .permanent
                 .map(|keys| keys.to_string()),
         ),
@@ -216,10 +216,10 @@ pub(crate) fn store(
 
 /// Verifies the checksum and counts the keys. A file from a newer server is still stored, but without a count.
 fn inspect(
-    control: &Control,
+    control: &TaskHandle,
     name: &str,
     content: &mut dyn Read,
-) -> std::result::Result<(RdbVersion, Origin, Option<u64>), Error> {
+) -> std::result::Result<(RdbVersion, FileMetadata, Option<u64>), Error> {
     let mut reader = Reader::new(content)?;
     match reader.count_keys() {
         Err(error @ Error::Unsupported { .. }) => {

@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use midships_backup::Result;
-use midships_client_redis::{Client, Credentials, Information};
+use midships_client_redis::{Client, Credentials, InfoFields};
 use midships_engine::journal::hexadecimal;
 use midships_engine::step::Problem;
 use ring::rand::{SecureRandom, SystemRandom};
@@ -270,8 +270,8 @@ impl Connection {
         Ok(String::from_utf8_lossy(&items.pop().unwrap_or_default()).into_owned())
     }
 
-    pub(crate) fn info(&mut self) -> Result<Information> {
-        Ok(Information::of(&self.call(&["INFO"])?))
+    pub(crate) fn info(&mut self) -> Result<InfoFields> {
+        Ok(InfoFields::of(&self.call(&["INFO"])?))
     }
 
     /// A numeric setting, or `None` if `CONFIG` is unavailable.

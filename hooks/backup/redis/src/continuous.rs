@@ -21,7 +21,7 @@ use midships_backup::Result;
 use midships_backup::codec::DecryptionKeys;
 use midships_backup::continuous::{RecordingDirectory, RecordingTimeline};
 use midships_backup::store::Store;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 /// The recorded chains of a release, and the keys to decrypt them.
 #[derive(Clone)]
@@ -30,9 +30,6 @@ pub struct ContinuousBackup {
     identities: DecryptionKeys,
     release: Store,
 }
-
-/// The former name of [`ContinuousBackup`].
-pub use self::ContinuousBackup as Recording;
 
 impl ContinuousBackup {
     /// Reads the chains (uninterrupted recordings) that belong to a release's backup directory.
@@ -54,7 +51,7 @@ impl ContinuousBackup {
     ///
     /// # Errors
     /// When the store cannot be read.
-    pub fn caught_up(&self, control: &Control, time: Option<Timestamp>) -> Result<Self> {
+    pub fn caught_up(&self, control: &TaskHandle, time: Option<Timestamp>) -> Result<Self> {
         let goal = time.map_or(i64::MAX, Timestamp::as_microsecond);
         if !self.timeline.await_writes(control, goal)? {
             return Ok(self.clone());

@@ -7,7 +7,7 @@ use midships_backup::codec::damaged;
 use midships_backup::manifest::BackupFile;
 use midships_backup::source::RestoreSource;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use crate::restore::{OverwritePolicy, Restore, RestoreCounts};
 use crate::temporary::{ServerLaunchMethod, TemporaryServer};
@@ -38,9 +38,6 @@ pub struct RestoreDrillTarget<'a> {
     configuration: &'a str,
     shards: u64,
 }
-
-/// The former name of [`RestoreDrillTarget`].
-pub use self::RestoreDrillTarget as Release;
 
 impl<'a> RestoreDrillTarget<'a> {
     /// A release with this `redis.conf` and this number of shards.
@@ -138,7 +135,7 @@ fn recorded_settings(object: &BackupFile) -> Vec<String> {
 ///
 /// # Errors
 /// When the server does not start, the restore fails, or a key count differs.
-pub fn run(control: &Control, source: &RestoreSource, program: &Path) -> Result<u64> {
+pub fn run(control: &TaskHandle, source: &RestoreSource, program: &Path) -> Result<u64> {
     run_for(control, source, program, None)
 }
 
@@ -147,7 +144,7 @@ pub fn run(control: &Control, source: &RestoreSource, program: &Path) -> Result<
 /// # Errors
 /// When the backup could not be restored into that release.
 pub fn run_for(
-    control: &Control,
+    control: &TaskHandle,
     source: &RestoreSource,
     program: &Path,
     release: Option<RestoreDrillTarget>,

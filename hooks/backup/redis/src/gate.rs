@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use midships_backup::Result;
 use midships_engine::journal::hexadecimal;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use ring::digest::{SHA256, digest};
 
 use crate::connection::{Connection, random_word};
@@ -40,7 +40,7 @@ pub(crate) fn pass(connection: &mut Connection) -> Result<()> {
 ///
 /// # Errors
 /// When a server keeps rejecting them.
-pub fn open(control: &Control, servers: &ServerEndpoints) -> Result<()> {
+pub fn open(control: &TaskHandle, servers: &ServerEndpoints) -> Result<()> {
     let mut waiting = Vec::new();
     for address in &servers.addresses {
         // A server that is down or loading is skipped. It later reads from its ConfigMap whether

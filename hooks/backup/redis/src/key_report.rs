@@ -8,14 +8,14 @@ use midships_answers::printable;
 use midships_backup::Result;
 use midships_backup::source::RestoreSource;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use midships_rdb::{DecodableType, Item, Reader};
 use serde::Serialize;
 
 use crate::PRODUCTS;
 use crate::backup::{check_count, unreadable};
+pub use crate::prefixes::KeyTotals;
 use crate::prefixes::PrefixTotals;
-pub use crate::prefixes::{KeyTotals, KeyTotals as Sum};
 use crate::restore::MemoryOverhead;
 
 /// A key name can be megabytes long, so it is truncated to this many bytes.
@@ -28,7 +28,6 @@ const TYPES: [&str; 8] = [
 /// The memory usage of a backup's keys. Names are escaped for printing, and lists are sorted largest first.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct KeyMemoryReport {
     /// The backup's ID, or the names of the files.
     pub id: String,
@@ -43,13 +42,9 @@ pub struct KeyMemoryReport {
     pub largest: Vec<LargeKey>,
 }
 
-/// The former name of [`KeyMemoryReport`].
-pub use self::KeyMemoryReport as Report;
-
 /// The totals of all keys of one type, or of one type and prefix.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct KeyGroupTotals {
     /// The prefix with its last separator; empty for names without a separator.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -64,13 +59,9 @@ pub struct KeyGroupTotals {
     pub uncounted_bytes: u64,
 }
 
-/// The former name of [`KeyGroupTotals`].
-pub use self::KeyGroupTotals as Group;
-
 /// One of the largest keys of a backup.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct LargeKey {
     /// Its estimated memory in a server. Keys are ordered by this first field.
     pub memory_bytes: u64,
@@ -93,9 +84,6 @@ pub struct LargeKey {
     pub file: String,
 }
 
-// Keeps the released name available.
-pub use self::LargeKey as Large;
-
 impl KeyMemoryReport {
     /// Reads every key, and lists at most `limit` keys and prefixes. A prefix ends at the `depth`th of any of the `separators` in a
     /// name, or at the last one if there are fewer.
@@ -103,7 +91,7 @@ impl KeyMemoryReport {
     /// # Errors
     /// When the source is not a Redis or Valkey backup, cannot be decrypted, or is damaged.
     pub fn read(
-        control: &Control,
+        control: &TaskHandle,
         source: &RestoreSource,
         limit: usize,
         separators: &[u8],

@@ -33,8 +33,6 @@ mod usage;
 
 pub use threads::locked;
 pub use topology::ServerEndpoints;
-/// The former name of [`ServerEndpoints`].
-pub use topology::ServerEndpoints as Servers;
 
 /// The values of `product` in the manifests that this crate writes.
 pub const PRODUCTS: [&str; 2] = ["redis", "valkey"];

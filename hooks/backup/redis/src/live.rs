@@ -8,9 +8,9 @@ use midships_backup::codec::{DecryptionKeys, Encoding};
 use midships_backup::draft::BackupDestination;
 use midships_backup::source::RestoreSource;
 use midships_backup::store::Store;
-use midships_client_redis::{Client, Information};
+use midships_client_redis::{Client, InfoFields};
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use serde::{Deserialize, Serialize};
 
 use crate::backup;
@@ -22,17 +22,11 @@ use crate::topology::{Server, ServerEndpoints, Shard};
 #[derive(Debug)]
 pub struct LiveSource(ServerEndpoints);
 
-// Keeps the released name available.
-pub use self::LiveSource as Live;
-
 /// The number of write commands that each master has executed, by run ID.
 ///
 /// Replication offsets are unsuitable, because pings and Sentinel messages also advance them.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct WriteCounters(BTreeMap<String, u64>);
-
-/// The former name of [`WriteCounters`].
-pub use self::WriteCounters as Activity;
 
 impl WriteCounters {
     /// Describes a restart, a failover or writes since the `earlier` observation. `None` if the source is unchanged.
@@ -53,7 +47,7 @@ impl LiveSource {
     /// # Errors
     /// When the source is unavailable or empty, or is the target.
     pub fn discover(
-        control: &Control,
+        control: &TaskHandle,
         client: Client,
         address: &str,
         target: &ServerEndpoints,
@@ -83,7 +77,7 @@ impl LiveSource {
     ///
     /// # Errors
     /// When a master is unavailable.
-    pub fn activity(&self, control: &Control) -> Result<WriteCounters> {
+    pub fn activity(&self, control: &TaskHandle) -> Result<WriteCounters> {
         let shards = self.0.shards(control)?;
         let counters = shards
             .iter()
@@ -94,7 +88,7 @@ impl LiveSource {
     fn writes(&self, master: &Server) -> Result<u64> {
         let mut connection = self.0.connect(master)?;
         let mut calls = 0;
-        for (name, figures) in Information::of(&connection.call(&["INFO", "commandstats"])?).all() {
+        for (name, figures) in InfoFields::of(&connection.call(&["INFO", "commandstats"])?).all() {
             let described =
                 connection.try_call(&["COMMAND", "INFO", name.trim_start_matches("cmdstat_")])?;
             let described = described
@@ -116,7 +110,7 @@ impl LiveSource {
     ///
     /// # Errors
     /// When a master or the store fails.
-    pub fn capture(&self, control: &Control, scratch: &Store) -> Result<RestoreSource> {
+    pub fn capture(&self, control: &TaskHandle, scratch: &Store) -> Result<RestoreSource> {
         let shards = self.0.shards(control)?;
         let destination = BackupDestination {
             store: scratch.clone(),

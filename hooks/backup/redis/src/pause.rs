@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use midships_backup::Result;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use crate::connection::Connection;
 use crate::snapshot::{Snapshot, SnapshotRequest};
@@ -45,7 +45,7 @@ fn unpause(mut call: impl FnMut(&[&str]) -> Result<String>) -> Result<()> {
 
 /// Starts one request per shard. Also returns whether all snapshots were taken within the pause.
 pub(crate) fn start_together(
-    control: &Control,
+    control: &TaskHandle,
     servers: &ServerEndpoints,
     shards: &[Shard],
     requests: Vec<SnapshotRequest>,

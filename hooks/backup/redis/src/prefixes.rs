@@ -10,7 +10,6 @@ const CAPACITY: usize = 32_768;
 /// The count and estimated memory of a group of keys.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct KeyTotals {
     /// The number of keys.
     pub keys: u64,

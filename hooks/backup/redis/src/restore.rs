@@ -18,7 +18,7 @@ use jiff::Timestamp;
 use midships_backup::Result;
 use midships_backup::source::RestoreSource;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use serde::{Deserialize, Serialize};
 
 use self::inspection::SourceInspection;
@@ -42,9 +42,6 @@ pub enum OverwritePolicy {
     /// Delete all keys and functions first.
     Everything,
 }
-
-/// The former name of [`OverwritePolicy`].
-pub use self::OverwritePolicy as Overwrite;
 
 impl OverwritePolicy {
     /// Checks that this policy is compatible with restoring only the keys that match the patterns in `keys`.
@@ -84,23 +81,19 @@ pub struct RestoreCheckpoint {
     checksums: Vec<u64>,
 }
 
-/// The former name of [`RestoreCheckpoint`].
-pub use self::RestoreCheckpoint as Position;
-
 impl RestoreCheckpoint {
     /// Resets the `maxmemory` limits that a killed restore left raised. A run that resumes the restore does this itself when it
     /// ends.
     ///
     /// # Errors
     /// When a server rejects the change.
-    pub fn reset_limits(&self, control: &Control, servers: &ServerEndpoints) -> Result<()> {
+    pub fn reset_limits(&self, control: &TaskHandle, servers: &ServerEndpoints) -> Result<()> {
         memory::reset_all(control, servers, &self.raised)
     }
 }
 
 /// Optional settings for a restore.
 #[derive(Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct RestoreOptions<'a> {
     /// Write even if the source does not seem to fit.
     pub skip_memory_check: bool,
@@ -113,9 +106,6 @@ pub struct RestoreOptions<'a> {
     /// [`OverwritePolicy::Never`] keeps the keys that exist.
     pub keys: &'a [String],
 }
-
-/// The former name of [`RestoreOptions`].
-pub use self::RestoreOptions as Options;
 
 /// The result of a restore.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -130,12 +120,8 @@ pub struct RestoreCounts {
     pub found: u64,
 }
 
-/// The former name of [`RestoreCounts`].
-pub use self::RestoreCounts as Restored;
-
 /// The result of a restore, with the age of its source.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct RestoreReport {
     /// The numbers of keys and function libraries.
     pub restored: RestoreCounts,
@@ -143,9 +129,6 @@ pub struct RestoreReport {
     pub created: Option<Timestamp>,
     evicted: u64,
 }
-
-/// The former name of [`RestoreReport`].
-pub use self::RestoreReport as Report;
 
 impl RestoreReport {
     /// The number of keys that full servers evicted, under their eviction policy, when their `maxmemory` was reset.
@@ -158,7 +141,7 @@ impl RestoreReport {
 /// A restore of RDB files into running servers. Start it with [`Restore::run`].
 pub struct Restore<'a> {
     /// The cancellation, progress and log of the task that runs the restore.
-    pub control: &'a Control,
+    pub control: &'a TaskHandle,
     /// The servers to restore into.
     pub servers: &'a ServerEndpoints,
     /// The RDB files to restore.

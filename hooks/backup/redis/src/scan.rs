@@ -6,7 +6,7 @@ use midships_backup::Result;
 use midships_backup::draft::{BackupWriter, ObjectWriter};
 use midships_backup::manifest::{BackupContents, BackupFile};
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use crate::connection::{Connection, put_command};
 use crate::topology::{Server, ServerEndpoints, key_counts};
@@ -34,7 +34,7 @@ fn string(bytes: &[u8]) -> Vec<u8> {
 }
 
 struct KeyScanner<'a> {
-    control: &'a Control,
+    control: &'a TaskHandle,
     server: &'a Server,
     connection: Connection,
     writer: ObjectWriter<'a>,
@@ -193,7 +193,7 @@ impl KeyScanner<'_> {
 
 /// Copies all keys of a server whose data does not change.
 pub(crate) fn capture(
-    control: &Control,
+    control: &TaskHandle,
     servers: &ServerEndpoints,
     server: &Server,
     draft: &BackupWriter,

@@ -1,7 +1,7 @@
 //! Receives a point-in-time RDB file from a server, as a replica would.
 
 use midships_backup::Result;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use crate::connection::{Connection, put_command};
 use crate::topology::{Server, ServerEndpoints};
@@ -79,7 +79,7 @@ impl SnapshotRequest {
     }
 
     /// Sends the request, and returns when the server forks.
-    pub fn start(mut self, control: &Control) -> Result<Snapshot> {
+    pub fn start(mut self, control: &TaskHandle) -> Result<Snapshot> {
         let databases = self.admin.connection.setting("databases");
         let usage = MemoryUsage::of(&self.admin.connection.info()?);
         let mut request = Vec::new();
@@ -106,7 +106,7 @@ impl SnapshotRequest {
 }
 
 /// Skips the empty lines that a server sends while it prepares the snapshot.
-fn next_line(stream: &mut Connection, control: &Control) -> Result<String> {
+fn next_line(stream: &mut Connection, control: &TaskHandle) -> Result<String> {
     loop {
         control.advance(0)?;
         let line = stream.line()?;
@@ -139,7 +139,7 @@ pub(crate) struct Snapshot {
 }
 
 impl Snapshot {
-    fn header(&mut self, control: &Control) -> Result<TransferEnd> {
+    fn header(&mut self, control: &TaskHandle) -> Result<TransferEnd> {
         let line = next_line(&mut self.stream, control)?;
         let end = match line.strip_prefix("$EOF:") {
             Some(marker) => (marker.len() == 40).then(|| TransferEnd::Marker(marker.into())),
@@ -152,7 +152,7 @@ impl Snapshot {
     }
 
     /// Reads the next bytes of the file into a buffer that is longer than the marker. Returns 0 at the end.
-    pub fn read(&mut self, control: &Control, output: &mut [u8]) -> Result<usize> {
+    pub fn read(&mut self, control: &TaskHandle, output: &mut [u8]) -> Result<usize> {
         loop {
             match &mut self.end {
                 None => self.end = Some(self.header(control)?),

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use midships_backup::Result;
 use midships_client_redis::{Client, Credentials};
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use crate::connection::{Connection, random_word};
 use crate::threads::{self, locked};
@@ -35,7 +35,7 @@ pub(crate) enum ServerLaunchMethod<'a> {
 }
 
 impl ServerLaunchMethod<'_> {
-    fn connect(self, control: &Control) -> Result<UnixStream> {
+    fn connect(self, control: &TaskHandle) -> Result<UnixStream> {
         match self {
             Self::Program(program) => {
                 let (near, far) = UnixStream::pair()
@@ -138,7 +138,11 @@ pub(crate) struct TemporaryServer {
 
 impl TemporaryServer {
     /// Starts a server, and waits until it responds.
-    pub fn start(control: &Control, host: ServerLaunchMethod, settings: &[String]) -> Result<Self> {
+    pub fn start(
+        control: &TaskHandle,
+        host: ServerLaunchMethod,
+        settings: &[String],
+    ) -> Result<Self> {
         let attempt = || Self::try_start(control, host, settings);
         // Retry if the port is in use. Any connection on this machine can take the chosen free port
         // before the server binds it.
@@ -148,7 +152,11 @@ impl TemporaryServer {
         })
     }
 
-    fn try_start(control: &Control, host: ServerLaunchMethod, settings: &[String]) -> Result<Self> {
+    fn try_start(
+        control: &TaskHandle,
+        host: ServerLaunchMethod,
+        settings: &[String],
+    ) -> Result<Self> {
         let server = Self::spawn(host.connect(control)?, settings)
             .map_err(|error| Problem::new(OBJECT, error, "retry"))?;
         let is_ready = threads::poll(control, Instant::now() + START_TIMEOUT, &mut || {
@@ -175,7 +183,7 @@ impl TemporaryServer {
     }
 
     /// Explains a lost connection to this server, by its exit status or its last warnings.
-    pub fn explain(&self, control: &Control, problem: &Problem) -> Problem {
+    pub fn explain(&self, control: &TaskHandle, problem: &Problem) -> Problem {
         let mut has_ended = || Ok(self.require_running().is_err());
         match threads::poll(
             control,

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
-use midships_client_redis::{Client, ClusterNodes, Health, Information, SLOTS, Slots};
+use midships_client_redis::{Client, ClusterNodes, Health, InfoFields, SLOTS, Slots};
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use midships_model::redis::cluster_standby::{FEEDER_PORT, FEEDER_SERVICE, FIRST_FENCE};
 
 use crate::connection::{Connection, unavailable};
@@ -21,7 +21,7 @@ pub(crate) const GOOD_REPLICAS: &str = "min_slaves_good_slaves";
 /// Reads `INFO`. On a fenced master, the field `FENCE` replaces [`GOOD_REPLICAS`].
 ///
 /// A demotion fences a master by setting `min-replicas-to-write` so high that no number of replicas can satisfy it.
-pub(crate) fn status(connection: &mut Connection) -> Result<Information> {
+pub(crate) fn status(connection: &mut Connection) -> Result<InfoFields> {
     let info = connection.info()?;
     if info.truth("cluster_enabled") != Some(true) || info.text(GOOD_REPLICAS).is_none() {
         return Ok(info);
@@ -53,7 +53,7 @@ pub struct ServerEndpoints {
 #[derive(Clone, Debug)]
 pub(crate) struct Server {
     pub address: String,
-    pub info: Information,
+    pub info: InfoFields,
     nodes: Option<ClusterNodes>,
 }
 
@@ -126,7 +126,7 @@ impl Shard {
 }
 
 /// Parses lines such as `db0:keys=5,expires=0`.
-pub(crate) fn key_counts(info: &Information) -> BTreeMap<u64, u64> {
+pub(crate) fn key_counts(info: &InfoFields) -> BTreeMap<u64, u64> {
     let count = |(name, value): (&str, &str)| {
         let keys = value.strip_prefix("keys=")?.split(',').next()?;
         Some((name.strip_prefix("db")?.parse().ok()?, keys.parse().ok()?))
@@ -139,7 +139,7 @@ impl ServerEndpoints {
     ///
     /// # Errors
     /// When the servers are not ready.
-    pub fn keys(&self, control: &Control) -> Result<u64> {
+    pub fn keys(&self, control: &TaskHandle) -> Result<u64> {
         Ok(self.shards(control)?.iter().map(Shard::keys).sum())
     }
 
@@ -148,7 +148,7 @@ impl ServerEndpoints {
     }
 
     /// The shards in slot order, once every slot has exactly one master and none is migrating.
-    pub(crate) fn shards(&self, control: &Control) -> Result<Vec<Shard>> {
+    pub(crate) fn shards(&self, control: &TaskHandle) -> Result<Vec<Shard>> {
         let deadline = Instant::now() + self.patience;
         loop {
             match self.survey(None).1 {

@@ -1,7 +1,7 @@
 //! The memory that a shard used when it was backed up, as the manifest records it.
 
 use midships_backup::manifest::BackupFile;
-use midships_client_redis::Information;
+use midships_client_redis::InfoFields;
 
 /// The manifest's `trigger` for data that was rebuilt for point-in-time recovery. Such a backup
 /// exists only in scratch space.
@@ -18,7 +18,7 @@ pub(crate) struct MemoryUsage {
 }
 
 impl MemoryUsage {
-    pub fn of(info: &Information) -> Self {
+    pub fn of(info: &InfoFields) -> Self {
         let number = |name| info.value::<u64>(name).unwrap_or(0);
         let other = [
             "used_memory_startup",

@@ -20,9 +20,6 @@ pub struct BackupCatalog<'a> {
     sizes: BTreeMap<String, u64>,
 }
 
-/// The former name of [`BackupCatalog`].
-pub use self::BackupCatalog as Catalog;
-
 impl<'a> BackupCatalog<'a> {
     /// Lists the directory.
     ///

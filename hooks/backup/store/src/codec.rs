@@ -132,9 +132,6 @@ impl EncoderStage for flate2::write::GzEncoder<Box<dyn EncoderStage>> {
 #[derive(Clone, Default)]
 pub struct DecryptionKeys(Vec<Identity>);
 
-/// The former name of [`DecryptionKeys`].
-pub use self::DecryptionKeys as Identities;
-
 impl DecryptionKeys {
     /// Parses the output of `age-keygen`, with one or more keys.
     ///

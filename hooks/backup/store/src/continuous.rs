@@ -41,15 +41,8 @@ use midships_engine::step::Problem;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-/// The former name of [`ReplicationFrame`].
-pub use self::segment::ReplicationFrame as Frame;
-/// The former name of [`SegmentBuffer`].
-pub use self::segment::SegmentBuffer as Buffer;
-#[doc(hidden)]
 pub use self::segment::VerifiedLog;
 pub use self::segment::{ReplicationFrame, SegmentBuffer};
-/// The former name of [`FrameLocation`].
-pub use self::verified::FrameLocation as FramePlace;
 pub use self::verified::{FrameLocation, VerifiedSegment};
 use crate::Result;
 use crate::catalog::BackupCatalog;
@@ -87,14 +80,10 @@ pub struct StreamPosition {
     pub offset: u64,
 }
 
-/// The former name of [`StreamPosition`].
-pub use self::StreamPosition as Cursor;
-
 /// The state of a chain (an uninterrupted recording), which is stored with each log segment.
 /// Readers ignore segments beyond its `segments` count.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct RecordingMetadata {
     format: u32,
     /// See [`Manifest::installation`].
@@ -140,9 +129,6 @@ pub struct RecordingMetadata {
     is_idle: bool,
 }
 
-/// The former name of [`RecordingMetadata`].
-pub use self::RecordingMetadata as Head;
-
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
@@ -165,7 +151,6 @@ fn raise(peak: &mut Option<(i64, u64)>, time: i64, keys: u64, cutoff: i64) {
 /// Locates the commit log of a RocketMQ broker group in a chain's segments.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct LogIndex {
     /// Data recorded up to this time belongs to an earlier copy of the commit log, or to a removed
     /// broker group with the same number.
@@ -180,7 +165,6 @@ pub struct LogIndex {
 /// How a recording relates to the other site of a Redis Cluster.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct CrossSiteRecordingState {
     /// The ID of the other site's recording, if the servers had applied all of its writes when they
     /// were promoted.
@@ -191,9 +175,6 @@ pub struct CrossSiteRecordingState {
     /// Whether the servers have become a standby.
     pub is_standby: bool,
 }
-
-/// The former name of [`CrossSiteRecordingState`].
-pub use self::CrossSiteRecordingState as SiteState;
 
 impl CrossSiteRecordingState {
     /// Whether the chain has every write that the servers accepted before they became a standby.
@@ -252,7 +233,6 @@ impl RecordingMetadata {
 
 /// A backup from which the log can be replayed.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct BaseBackup {
     /// The manifest of the base's backup.
     pub manifest: Manifest,
@@ -260,9 +240,6 @@ pub struct BaseBackup {
     pub ready: i64,
     first_segment: u64,
 }
-
-/// The former name of [`BaseBackup`].
-pub use self::BaseBackup as Base;
 
 impl BaseBackup {
     /// The segment at which replay starts. Earlier segments have no write that is newer than the
@@ -295,7 +272,6 @@ impl BaseBackup {
 
 /// An unbroken log of all shards, with the base backups from which it can be replayed.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct LogChain {
     /// The name of its directory. IDs sort by time.
     pub id: String,
@@ -305,9 +281,6 @@ pub struct LogChain {
     pub bases: Vec<BaseBackup>,
     store: Store,
 }
-
-/// The former name of [`LogChain`].
-pub use self::LogChain as Chain;
 
 impl LogChain {
     /// The first and the last time that can be restored.
@@ -335,7 +308,6 @@ fn read_json<T: DeserializeOwned>(store: &Store, name: &str) -> Result<Option<T>
 
 /// A period that cannot be restored.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct UnrestorablePeriod {
     /// The end of the recovery window before the gap.
     pub from: i64,
@@ -345,21 +317,14 @@ pub struct UnrestorablePeriod {
     pub cause: String,
 }
 
-/// The former name of [`UnrestorablePeriod`].
-pub use self::UnrestorablePeriod as Gap;
-
 /// All chains (uninterrupted recordings) of a release.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct RecordingTimeline {
     /// The readable chains, oldest first.
     pub chains: Vec<LogChain>,
     /// The chains and bases that could not be read.
     pub problems: Vec<Problem>,
 }
-
-/// The former name of [`RecordingTimeline`].
-pub use self::RecordingTimeline as Timeline;
 
 impl RecordingTimeline {
     /// The chains that have a recovery window, with its first and last time, oldest first.
@@ -396,9 +361,6 @@ impl RecordingTimeline {
 /// The directory of a release's chains (uninterrupted recordings).
 #[derive(Clone, Debug)]
 pub struct RecordingDirectory(Store);
-
-/// The former name of [`RecordingDirectory`].
-pub use self::RecordingDirectory as Archive;
 
 impl RecordingDirectory {
     /// The archive that belongs to a release's directory.

@@ -6,7 +6,7 @@ use std::io::{self, Read, Write};
 use std::os::unix::fs::FileExt;
 use std::sync::Arc;
 
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use crate::spool::Spool;
 
@@ -46,7 +46,7 @@ impl LocalCopy {
     }
 
     /// Reads from the start, and reports progress in proportion to the object's `stored` size.
-    pub fn reader<'a>(&'a self, control: &'a Control, stored: u64) -> impl Read + 'a {
+    pub fn reader<'a>(&'a self, control: &'a TaskHandle, stored: u64) -> impl Read + 'a {
         LocalCopyReader {
             copy: self,
             control,
@@ -64,7 +64,7 @@ impl Drop for LocalCopy {
 
 struct LocalCopyReader<'a> {
     copy: &'a LocalCopy,
-    control: &'a Control,
+    control: &'a TaskHandle,
     stored: u64,
     offset: u64,
 }

@@ -44,9 +44,6 @@ pub struct WebIdentityRole {
     pub endpoint: String,
 }
 
-/// The former name of [`WebIdentityRole`].
-pub use self::WebIdentityRole as Role;
-
 impl Credentials {
     /// Reads access keys from a mounted Secret.
     ///

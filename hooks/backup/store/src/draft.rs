@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use jiff::Timestamp;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use crate::Result;
 use crate::codec::{EncoderStage, Encoding, damaged};
@@ -25,9 +25,6 @@ pub struct BackupDestination {
     pub trigger: &'static str,
 }
 
-/// The former name of [`BackupDestination`].
-pub use self::BackupDestination as Destination;
-
 impl BackupDestination {
     /// Creates a backup of the objects that `produce` writes. Each call uses a directory of its own.
     ///
@@ -35,7 +32,7 @@ impl BackupDestination {
     /// When `produce` or the store fails.
     pub fn create(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         produce: &dyn Fn(&BackupWriter) -> Result<BackupContents>,
     ) -> Result<Manifest> {
         let now = Timestamp::now();
@@ -72,13 +69,10 @@ impl BackupDestination {
 
 /// A backup in progress. Several threads may write objects at once.
 pub struct BackupWriter<'a> {
-    control: &'a Control,
+    control: &'a TaskHandle,
     directory: &'a Store,
     encoding: &'a Encoding,
 }
-
-/// The former name of [`BackupWriter`].
-pub use self::BackupWriter as Draft;
 
 impl BackupWriter<'_> {
     /// Starts an object. `expected_bytes` is an upper estimate, which sets the size of the upload parts.
@@ -103,7 +97,7 @@ impl BackupWriter<'_> {
 
 /// An object in progress. Dropping it aborts the upload.
 pub struct ObjectWriter<'a> {
-    control: &'a Control,
+    control: &'a TaskHandle,
     directory: &'a Store,
     name: String,
     file: String,

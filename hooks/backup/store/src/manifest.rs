@@ -55,9 +55,6 @@ pub struct BackupContents {
     pub objects: Vec<BackupFile>,
 }
 
-/// The former name of [`BackupContents`].
-pub use self::BackupContents as Contents;
-
 /// One file of a backup.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -76,9 +73,6 @@ pub struct BackupFile {
     #[serde(default)]
     pub details: BTreeMap<String, String>,
 }
-
-/// The former name of [`BackupFile`].
-pub use self::BackupFile as Object;
 
 impl Manifest {
     /// Parses and validates a manifest.

@@ -3,7 +3,7 @@
 use std::io::Read;
 
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use crate::Result;
 use crate::codec::damaged;
@@ -25,9 +25,6 @@ pub struct MetadataFile {
     pub items: u64,
 }
 
-/// The former name of [`MetadataFile`].
-pub use self::MetadataFile as Document;
-
 /// The metadata of a running release.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct MetadataExport {
@@ -38,9 +35,6 @@ pub struct MetadataExport {
     /// The exported documents, of which there must be at least one.
     pub documents: Vec<MetadataFile>,
 }
-
-/// The former name of [`MetadataExport`].
-pub use self::MetadataExport as Export;
 
 /// A product whose backups hold metadata only.
 pub trait MetadataBackupProvider: Send + Sync {
@@ -56,9 +50,6 @@ pub trait MetadataBackupProvider: Send + Sync {
     /// When the documents are invalid or a server refuses them.
     fn import(&self, documents: &[MetadataFile]) -> Result<String>;
 }
-
-/// The former name of [`MetadataBackupProvider`].
-pub use self::MetadataBackupProvider as Metadata;
 
 /// Writes an export to a backup.
 ///
@@ -88,7 +79,7 @@ pub fn write(draft: &BackupWriter, export: MetadataExport) -> Result<BackupConte
 ///
 /// # Errors
 /// When one cannot be read, or they are too large.
-pub fn read(control: &Control, source: &RestoreSource) -> Result<Vec<MetadataFile>> {
+pub fn read(control: &TaskHandle, source: &RestoreSource) -> Result<Vec<MetadataFile>> {
     let mut room = MAX_BYTES;
     let document = |object: &BackupFile| {
         source.read(control, object, |reader| {

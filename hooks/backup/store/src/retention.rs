@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use jiff::SignedDuration;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use crate::Result;
 use crate::catalog::BackupCatalog;
@@ -34,7 +34,7 @@ impl Retention {
     ///
     /// # Errors
     /// When the store fails, or `newest` cannot be read back.
-    pub fn apply(&self, control: &Control, store: &Store, newest: &Manifest) -> Result<()> {
+    pub fn apply(&self, control: &TaskHandle, store: &Store, newest: &Manifest) -> Result<()> {
         let catalog = BackupCatalog::read(store)?;
         catalog.find(&newest.id)?;
         let age = |id: &str| Some(time_of(&newest.id)?.duration_since(time_of(id)?));

@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use midships_engine::journal::hexadecimal;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use ring::digest::{Context, SHA256};
 
 use crate::Result;
@@ -29,9 +29,6 @@ pub struct RestoreSource {
     /// `None` if there was no space.
     copies: Arc<BTreeMap<String, OnceLock<Option<LocalCopy>>>>,
 }
-
-/// The former name of [`RestoreSource`].
-pub use self::RestoreSource as Source;
 
 impl RestoreSource {
     /// A backup in a release's directory, by ID or `latest`.
@@ -149,7 +146,7 @@ impl RestoreSource {
     /// When the store or `consume` fails, or the object is damaged. Damage takes precedence over the errors that it causes.
     pub fn read<T>(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         object: &BackupFile,
         consume: impl FnOnce(&mut dyn Read) -> Result<T>,
     ) -> Result<T> {
@@ -203,13 +200,13 @@ impl RestoreSource {
     ///
     /// # Errors
     /// When the store fails or the object is damaged.
-    pub fn verify_checksum(&self, control: &Control, object: &BackupFile) -> Result<()> {
+    pub fn verify_checksum(&self, control: &TaskHandle, object: &BackupFile) -> Result<()> {
         self.read_stored(control, object, |_| Ok(()))
     }
 
     fn read_stored<T>(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         object: &BackupFile,
         consume: impl FnOnce(&mut dyn Read) -> Result<T>,
     ) -> Result<T> {
@@ -247,7 +244,7 @@ struct MeteredReader<'a> {
     inner: Box<dyn Read + 'a>,
     digest: Option<Context>,
     failure: Option<io::Error>,
-    control: &'a Control,
+    control: &'a TaskHandle,
 }
 
 impl Read for MeteredReader<'_> {

@@ -28,16 +28,12 @@ const READ_AHEAD: usize = 12;
 
 /// A file or subdirectory in a listing.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct DirectoryEntry {
     /// Its name, without the path.
     pub name: String,
     /// A file's size and modification time; `None` for a directory.
     pub file: Option<(u64, SystemTime)>,
 }
-
-/// The former name of [`DirectoryEntry`].
-pub use self::DirectoryEntry as Entry;
 
 /// A directory of a storage backend.
 #[derive(Clone, Debug)]

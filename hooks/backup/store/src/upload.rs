@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::time::{Duration, Instant};
 
 use midships_engine::journal::hexadecimal;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use object_store::path::Path;
 use object_store::{MultipartUpload, ObjectStoreExt};
 use ring::digest::{Context, SHA256};
@@ -97,7 +97,7 @@ impl Upload {
     }
 
     /// Makes the object visible, and returns its size and SHA-256.
-    pub fn complete(mut self, control: &Control) -> io::Result<(u64, String)> {
+    pub fn complete(mut self, control: &TaskHandle) -> io::Result<(u64, String)> {
         self.store
             .runtime
             .clone()
@@ -108,7 +108,7 @@ impl Upload {
         ))
     }
 
-    async fn send_rest(&mut self, control: &Control) -> io::Result<()> {
+    async fn send_rest(&mut self, control: &TaskHandle) -> io::Result<()> {
         let mut reported = Instant::now();
         while self.size > self.part_size as u64 && !self.buffer.is_empty() {
             control

@@ -3,7 +3,7 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use crate::Result;
 
@@ -17,7 +17,7 @@ pub fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 /// # Errors
 /// When `holds` fails, or the task is canceled.
 pub fn poll(
-    control: &Control,
+    control: &TaskHandle,
     deadline: Instant,
     holds: &mut dyn FnMut() -> Result<bool>,
 ) -> Result<bool> {

@@ -118,9 +118,6 @@ pub struct UserFacingError {
     pub detail: String,
 }
 
-/// The former name of [`UserFacingError`].
-pub use self::UserFacingError as Refusal;
-
 /// The result of a request made on behalf of a user.
 pub type Result<T, E = UserFacingError> = std::result::Result<T, E>;
 

@@ -40,9 +40,6 @@ pub trait NamespacedResource:
 {
 }
 
-/// The former name of [`NamespacedResource`].
-pub use self::NamespacedResource as Namespaced;
-
 impl<
     K: Resource<Scope = NamespaceResourceScope, DynamicType = ()> + Clone + Debug + DeserializeOwned,
 > NamespacedResource for K

@@ -37,9 +37,6 @@ pub struct PodStartProblem {
     pub message: String,
 }
 
-/// The former name of [`PodStartProblem`].
-pub use self::PodStartProblem as Finding;
-
 impl PodStartProblem {
     fn new(kind: &str, name: &str, reason: &str, message: &str) -> Self {
         let message = message.split_whitespace().collect::<Vec<_>>().join(" ");

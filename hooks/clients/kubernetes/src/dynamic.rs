@@ -15,9 +15,6 @@ pub struct ResourceKind {
     name: &'static str,
 }
 
-/// The former name of [`ResourceKind`].
-pub use self::ResourceKind as Kind;
-
 impl ResourceKind {
     /// The `v1` `PersistentVolumeClaim` kind.
     pub const CLAIM: Self = Self::new("api/v1", "PersistentVolumeClaim");
@@ -56,9 +53,6 @@ pub struct DynamicObjectApi<'a> {
     client: &'a Client,
     kind: ResourceKind,
 }
-
-/// The former name of [`DynamicObjectApi`].
-pub use self::DynamicObjectApi as Objects;
 
 impl Client {
     /// The objects of a kind.

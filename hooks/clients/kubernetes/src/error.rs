@@ -8,7 +8,6 @@ use snafu::Snafu;
 /// A failed call to the Kubernetes API.
 #[derive(Debug, Snafu)]
 #[snafu(visibility(pub(crate)))]
-#[non_exhaustive]
 pub enum Error {
     /// Neither a pod's own credentials nor a kubeconfig could be read.
     #[snafu(display(

@@ -20,9 +20,6 @@ pub struct PortForward {
     task: AbortHandle,
 }
 
-/// The former name of [`PortForward`].
-pub use self::PortForward as Forward;
-
 impl PortForward {
     /// The address to connect to.
     #[must_use]

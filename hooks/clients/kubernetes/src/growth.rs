@@ -2,7 +2,7 @@
 //! template.
 
 use midships_engine::step::Problem;
-use midships_model::input::{self, Rendering};
+use midships_model::input::{self, RenderTimeInput};
 use serde::{Deserialize, Serialize};
 
 use crate::objects::{Command, ConfigMap, Pod, Pvc, StatefulSet};
@@ -20,9 +20,6 @@ pub struct DesiredClaimSize {
     /// The desired size in MiB.
     pub mebibytes: u64,
 }
-
-/// The former name of [`DesiredClaimSize`].
-pub use self::DesiredClaimSize as GrownClaim;
 
 impl DesiredClaimSize {
     /// The desired size for the data PVC of `pod`.
@@ -64,9 +61,6 @@ pub struct ClaimExpansionRequest {
     pub mebibytes: u64,
 }
 
-/// The former name of [`ClaimExpansionRequest`].
-pub use self::ClaimExpansionRequest as ClaimGrowth;
-
 impl ClaimExpansionRequest {
     /// The command that patches the PVC.
     #[must_use]
@@ -88,9 +82,6 @@ pub struct ClaimExpansionProgress {
     /// The PVCs that are expanding, each with the status that Kubernetes reports.
     pub under_way: Vec<String>,
 }
-
-/// The former name of [`ClaimExpansionProgress`].
-pub use self::ClaimExpansionProgress as Growth;
 
 /// Compares PVCs with their desired sizes.
 ///
@@ -130,9 +121,6 @@ pub struct OrphanPermit {
     stateful_set: String,
     uid: String,
 }
-
-/// The former name of [`OrphanPermit`].
-pub use self::OrphanPermit as Room;
 
 impl OrphanPermit {
     /// The name of the `StatefulSet`.
@@ -196,9 +184,6 @@ pub struct ResizedStatefulSet<'a> {
     pub field: &'static str,
 }
 
-/// The former name of [`ResizedStatefulSet`].
-pub use self::ResizedStatefulSet as Resized;
-
 impl ResizedStatefulSet<'_> {
     /// Refuses a smaller size, because volumes cannot shrink. A rollback is allowed, and keeps the
     /// expanded volumes.
@@ -244,7 +229,7 @@ impl ResizedStatefulSet<'_> {
 /// revision number.
 #[must_use]
 pub fn allows_smaller_size(wanted: Option<u64>, applied: Option<&ConfigMap>) -> bool {
-    let rendering = Rendering::read(|key| applied?.data.get(key).cloned());
+    let rendering = RenderTimeInput::read(|key| applied?.data.get(key).cloned());
     rendering.is_ok_and(|rendering| rendering.git_ops) || is_rollback(wanted, applied)
 }
 

@@ -58,9 +58,6 @@ pub struct ReleaseInventory {
     pub observed: Moment,
 }
 
-/// The former name of [`ReleaseInventory`].
-pub use self::ReleaseInventory as Inventory;
-
 /// A StatefulSet with its creation time, generation and node affinity.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct ObservedStatefulSet {
@@ -82,9 +79,6 @@ pub struct ObservedStatefulSet {
     /// which the hook pins pods to nodes.
     pub revision_before_pin: Option<String>,
 }
-
-/// The former name of [`ObservedStatefulSet`].
-pub use self::ObservedStatefulSet as Workload;
 
 /// The required node affinity of a pod template.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -109,9 +103,6 @@ pub struct ObservedPod {
     pub was_ready: bool,
 }
 
-/// The former name of [`ObservedPod`].
-pub use self::ObservedPod as Member;
-
 /// A PVC with its creation time, and the evidence of whether it holds data.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct ObservedClaim {
@@ -124,9 +115,6 @@ pub struct ObservedClaim {
     /// When a hook Job last found that no server had used the PVC.
     pub unused_at: Option<Moment>,
 }
-
-/// The former name of [`ObservedClaim`].
-pub use self::ObservedClaim as Volume;
 
 /// A write to Kubernetes that is decided from a [`ReleaseInventory`]. Each has a precondition, so a
 /// repeated or late write is harmless.
@@ -155,9 +143,6 @@ pub enum WorkloadChange {
     /// Evicts a pod that refuses to start because its `hostPath` data is on another node.
     Evict(Pod),
 }
-
-/// The former name of [`WorkloadChange`].
-pub use self::WorkloadChange as Change;
 
 impl ObservedStatefulSet {
     /// The names of the pods that the StatefulSet should have.

@@ -11,7 +11,6 @@ use kube::config::{Config, KubeConfigOptions, Kubeconfig, KubeconfigError};
 
 /// The values of the flags that select a cluster, such as kubectl's `--kubeconfig` and `--context`.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct ContextSelection {
     /// The file to read instead of `$KUBECONFIG` or `~/.kube/config`.
     pub kubeconfig: Option<PathBuf>,

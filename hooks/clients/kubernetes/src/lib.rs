@@ -36,27 +36,13 @@ pub mod resources;
 pub mod store;
 mod transport;
 
-/// The former name of [`UserFacingError`].
-pub use caller::UserFacingError as Refusal;
 pub use caller::{DynApi, UserFacingError};
 pub use client::{Client, TIMEOUT};
 pub use error::Error;
 pub use event::Reason;
 pub use kubeconfig::ContextSelection;
-/// The former name of [`ContextSelection`].
-pub use kubeconfig::ContextSelection as Selection;
-/// The former name of [`Pvc`].
-pub use objects::Pvc as Claim;
 pub use objects::{Answer, Command, ConfigMap, DataVolume, Pod, Pvc, Query, StatefulSet};
 pub use place::ReleaseRef;
-/// The former name of [`ReleaseRef`].
-pub use place::ReleaseRef as Place;
 pub use release::Revision;
-/// The former name of [`ApplyMode`].
-pub use resources::ApplyMode as Apply;
-/// The former name of [`ResourceApi`].
-pub use resources::ResourceApi as Resources;
 pub use resources::{ApplyMode, ResourceApi};
 pub use store::JournalAndLeaseStore;
-/// The former name of [`JournalAndLeaseStore`].
-pub use store::JournalAndLeaseStore as Store;

@@ -14,7 +14,6 @@ use crate::error::{Error, Result};
 
 /// One log of a container.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct ContainerLog {
     /// The name of the pod.
     pub pod: String,

@@ -15,7 +15,6 @@ pub const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
 
 /// An unscheduled pod whose local volume is on a node that is not ready or does not exist.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct StrandedPod {
     /// The name of the pod.
     pub pod: String,
@@ -29,9 +28,6 @@ pub struct StrandedPod {
     /// name that differs from the one in the volume's node affinity.
     pub is_absent: bool,
 }
-
-/// The former name of [`StrandedPod`].
-pub use self::StrandedPod as Stranded;
 
 impl StrandedPod {
     /// A pod whose PVC has the UID `claim`.

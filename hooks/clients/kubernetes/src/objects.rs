@@ -212,9 +212,6 @@ pub struct Pvc {
     pub growth: Option<String>,
 }
 
-/// The former name of [`Pvc`].
-pub use self::Pvc as Claim;
-
 /// A write request. Each is safe to repeat or to deliver late, because it carries the observed UID
 /// or `resourceVersion` as a precondition.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Hash, Serialize, Deserialize)]

@@ -31,9 +31,6 @@ pub struct NodePinningPolicy {
     pub relocation: MisplacedPodPolicy,
 }
 
-/// The former name of [`NodePinningPolicy`].
-pub use self::NodePinningPolicy as Policy;
-
 /// The policy for a pod that runs on the wrong node. All pods of a StatefulSet share one affinity, so a pod can land on a sibling's node.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -47,9 +44,6 @@ pub enum MisplacedPodPolicy {
     #[default]
     Steer,
 }
-
-/// The former name of [`MisplacedPodPolicy`].
-pub use self::MisplacedPodPolicy as Relocation;
 
 impl NodePinningPolicy {
     /// The names of the desired pods.

@@ -19,7 +19,6 @@ pub const APPLIED: [&str; 3] = ["-after", "-transfer", WITHOUT_OPERATIONS];
 pub const WITHOUT_OPERATIONS: &str = "-desired";
 
 /// Whether a hook `ConfigMap` with this name describes a deployed revision.
-#[doc(hidden)]
 #[must_use]
 pub fn is_applied(name: &str) -> bool {
     APPLIED.iter().any(|suffix| name.ends_with(suffix))
@@ -33,9 +32,6 @@ pub struct ReleaseRef {
     /// The release's full name, which is the prefix of its objects' names.
     pub full_name: String,
 }
-
-/// The former name of [`ReleaseRef`].
-pub use self::ReleaseRef as Place;
 
 #[allow(
     clippy::missing_errors_doc,

@@ -64,7 +64,6 @@ impl Revision {
     }
 
     /// When the API server created the revision's Secret, in milliseconds since 1970.
-    #[doc(hidden)]
     #[must_use]
     pub fn created(&self) -> Option<u64> {
         let time = self.secret.metadata.creation_timestamp.as_ref()?;

@@ -55,9 +55,6 @@ pub struct ResourceApi<'a, K, E = Error> {
     objects: PhantomData<fn() -> K>,
 }
 
-/// The former name of [`ResourceApi`].
-pub use self::ResourceApi as Resources;
-
 impl<K, E> fmt::Debug for ResourceApi<'_, K, E> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&self.requests.url_path)
@@ -343,7 +340,6 @@ impl ResourceApi<'_, Pod> {
 
 /// The options of a server-side apply.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum ApplyMode {
     /// Fail if another manager owns a field.
     Normal,
@@ -352,9 +348,6 @@ pub enum ApplyMode {
     /// Only check whether the object would be admitted.
     DryRun,
 }
-
-/// The former name of [`ApplyMode`].
-pub use self::ApplyMode as Apply;
 
 /// The UID and the `resourceVersion` that an object must have to be deleted.
 pub(crate) fn preconditions(uid: Option<&str>, version: Option<&str>) -> Preconditions {

@@ -34,7 +34,6 @@ mod key {
 
 /// The mark of the time at which a post-upgrade Job last succeeded, in Unix milliseconds. It is
 /// stored as an annotation, because listing releases reads only object metadata.
-#[doc(hidden)]
 pub const UPGRADE_FINISHED: &str = "midships/upgrade-finished";
 
 type ConfigMapData = BTreeMap<String, String>;
@@ -54,9 +53,6 @@ pub struct JournalAndLeaseStore {
     /// main journal.
     section: &'static str,
 }
-
-/// The former name of [`JournalAndLeaseStore`].
-pub use self::JournalAndLeaseStore as Store;
 
 /// The name of a ConfigMap, and its last observed content.
 #[derive(Debug)]

@@ -46,9 +46,6 @@ pub enum DefinitionId {
     Shovel(String, String),
 }
 
-/// The former name of [`DefinitionId`].
-pub use self::DefinitionId as Id;
-
 /// A binding has no name: all its properties identify it.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Serialize, Deserialize)]
 pub struct Binding {

@@ -20,7 +20,6 @@ const GUEST: &str = "guest";
 
 /// A definitions file. Its bindings stay unparsed, because there can be very many.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct DefinitionsExport<'a> {
     /// An object with everything except the bindings.
     #[serde(flatten)]
@@ -28,9 +27,6 @@ pub struct DefinitionsExport<'a> {
     /// The entries of the `bindings` section, as unparsed JSON.
     pub bindings: Vec<&'a RawValue>,
 }
-
-/// The former name of [`DefinitionsExport`].
-pub use self::DefinitionsExport as Export;
 
 /// Parses one of [`DefinitionsExport::bindings`].
 #[must_use]

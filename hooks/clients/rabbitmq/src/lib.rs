@@ -23,8 +23,6 @@ mod selection;
 mod usage;
 
 pub use client::Client;
-/// The former name of [`ObjectTotals`].
-pub use cluster::ObjectTotals as Totals;
 pub use cluster::{FeatureFlag, Node, ObjectTotals, Overview};
 pub use error::Error;
 pub use queues::{Queue, QueuePage, QueueType};

@@ -140,9 +140,6 @@ pub struct ErrorReply {
     pub text: String,
 }
 
-/// The former name of [`ErrorReply`].
-pub use self::ErrorReply as Refusal;
-
 impl fmt::Display for ErrorReply {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{} {}", self.code, self.text)

@@ -7,9 +7,6 @@ use std::str::FromStr;
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct InfoFields(BTreeMap<String, String>);
 
-/// The former name of [`InfoFields`].
-pub use self::InfoFields as Information;
-
 impl FromIterator<(String, String)> for InfoFields {
     fn from_iter<T: IntoIterator<Item = (String, String)>>(fields: T) -> Self {
         Self(fields.into_iter().collect())

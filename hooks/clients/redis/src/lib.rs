@@ -28,39 +28,13 @@ mod slot_sizes;
 pub mod slots;
 pub mod sync_lock;
 
-/// The former name of [`ErrorReply`].
-pub use connection::ErrorReply as Refusal;
 pub use connection::{CallError, Client, Connection, Credentials, ErrorReply, Timeouts};
 pub use information::InfoFields;
-/// The former name of [`InfoFields`].
-pub use information::InfoFields as Information;
-/// The former name of [`ClientCertificate`].
-pub use midships_client_tls::ClientCertificate as Identity;
-/// The former name of [`TlsClientConfig`].
-pub use midships_client_tls::TlsClientConfig as Encryption;
-/// The former name of [`TrustedCas`].
-pub use midships_client_tls::TrustedCas as Authorities;
 pub use midships_client_tls::{ClientCertificate, TlsClientConfig, TlsError, TrustedCas};
-/// The former name of [`ClusterBusLinkState`].
-pub use nodes::ClusterBusLinkState as Link;
-/// The former name of [`ClusterNodes`].
-pub use nodes::ClusterNodes as Nodes;
-/// The former name of [`MigrationDirection`].
-pub use nodes::MigrationDirection as Migration;
 pub use nodes::{
     ClusterBusLinkState, ClusterNodes, Health, MigrationDirection, Node, NodeId, NodesError, Role,
 };
-/// The former name of [`PasswordHolder`].
-pub use passwords::PasswordHolder as Holder;
-/// The former name of [`PasswordMatch`].
-pub use passwords::PasswordMatch as Password;
-/// The former name of [`PasswordRotationState`].
-pub use passwords::PasswordRotationState as Passwords;
 pub use passwords::{PasswordHolder, PasswordMatch, PasswordRotationState};
-/// The former name of [`FailoverMode`].
-pub use request::FailoverMode as Failover;
 pub use request::{Answer, FailoverMode, Request};
-/// The former name of [`SlotMigrationState`].
-pub use slot_migrations::SlotMigrationState as Stage;
 pub use slot_migrations::{SlotMigration, SlotMigrationState};
 pub use slots::{SLOTS, Slot, SlotError, Slots, slot_of};

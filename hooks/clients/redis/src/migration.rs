@@ -65,9 +65,6 @@ pub struct MigrationPeer {
     pub port: u16,
 }
 
-// The former name of [`MigrationPeer`].
-pub use self::MigrationPeer as Party;
-
 /// A set of slots to migrate from one master to another.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct SlotMigrationTask {
@@ -85,9 +82,6 @@ pub struct SlotMigrationTask {
     pub others: Vec<String>,
 }
 
-/// The former name of [`SlotMigrationTask`].
-pub use self::SlotMigrationTask as Task;
-
 /// The progress of a slot migration.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct MigrationProgress {
@@ -98,9 +92,6 @@ pub struct MigrationProgress {
     /// The memory that those keys used on their sources, in bytes.
     pub bytes: u64,
 }
-
-// The former name of [`MigrationProgress`].
-pub use self::MigrationProgress as Moved;
 
 impl MigrationProgress {
     /// Adds the progress in `more` to this total.
@@ -120,9 +111,6 @@ pub struct LiveProgress {
     /// preserved under another name.
     pub kept: AtomicU64,
 }
-
-/// The former name of [`LiveProgress`].
-pub use self::LiveProgress as Tally;
 
 /// Why a slot migration stopped early.
 #[derive(Debug, Snafu)]

@@ -117,9 +117,6 @@ pub enum ClusterBusLinkState {
     Disconnected,
 }
 
-/// The former name of [`ClusterBusLinkState`].
-pub use self::ClusterBusLinkState as Link;
-
 /// The state of a slot that is migrating between two nodes. A server reports only its own.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum MigrationDirection {
@@ -130,9 +127,6 @@ pub enum MigrationDirection {
     /// that this node redirects.
     From(NodeId),
 }
-
-/// The former name of [`MigrationDirection`].
-pub use self::MigrationDirection as Migration;
 
 /// A node's health, as seen by the queried server.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -201,9 +195,6 @@ pub struct ClusterNodes {
     /// The other nodes, by ID.
     pub others: BTreeMap<NodeId, Node>,
 }
-
-/// The former name of [`ClusterNodes`].
-pub use self::ClusterNodes as Nodes;
 
 impl ClusterNodes {
     /// Iterates over all nodes, starting with the queried server.

@@ -25,9 +25,6 @@ pub enum PasswordHolder {
     Sentinel(String),
 }
 
-/// The former name of [`PasswordHolder`].
-pub use self::PasswordHolder as Holder;
-
 /// Identifies a password by comparison with the client's credentials, without revealing it.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum PasswordMatch {
@@ -39,9 +36,6 @@ pub enum PasswordMatch {
     Other,
 }
 
-/// The former name of [`PasswordMatch`].
-pub use self::PasswordMatch as Password;
-
 /// The state of a password rotation on one server or Sentinel.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct PasswordRotationState {
@@ -51,9 +45,6 @@ pub struct PasswordRotationState {
     /// password.
     pub shows: bool,
 }
-
-/// The former name of [`PasswordRotationState`].
-pub use self::PasswordRotationState as Passwords;
 
 /// Queries the state of the password rotation.
 ///

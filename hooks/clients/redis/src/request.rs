@@ -28,9 +28,6 @@ pub enum FailoverMode {
     Takeover,
 }
 
-/// The former name of [`FailoverMode`].
-pub use self::FailoverMode as Failover;
-
 /// A query or a command for one server.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum Request {

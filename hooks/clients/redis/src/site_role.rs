@@ -11,7 +11,6 @@ use crate::slots::Slots;
 /// A command for one server while its Redis Cluster switches between the primary and the standby
 /// role.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum RoleChangeCommand {
     /// Write an RDB file in the background.
     Save,
@@ -29,9 +28,6 @@ pub enum RoleChangeCommand {
     /// `replica-announce-ip` back to this address.
     Withdraw(String),
 }
-
-/// The former name of [`RoleChangeCommand`].
-pub use self::RoleChangeCommand as Order;
 
 /// The prefix of an [`ANNOUNCED_IP`] value that is not an address, but tells the container's start
 /// script which role to start the server in.

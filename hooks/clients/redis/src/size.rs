@@ -7,7 +7,6 @@ const MEBIBYTE: u64 = 1 << 20;
 
 /// The amount of data in one copy of a Redis data set.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct DataSetSize {
     /// The number of keys.
     pub keys: u64,
@@ -16,9 +15,6 @@ pub struct DataSetSize {
     /// The memory of the data, in bytes.
     pub bytes: Option<u64>,
 }
-
-/// The former name of [`DataSetSize`].
-pub use self::DataSetSize as Size;
 
 impl DataSetSize {
     /// Creates a size from key counts and memory usage.

@@ -26,9 +26,6 @@ pub enum SlotMigrationState {
     Cancelled,
 }
 
-/// The former name of [`SlotMigrationState`].
-pub use self::SlotMigrationState as Stage;
-
 /// An atomic slot migration, as reported by its source or its target.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct SlotMigration {

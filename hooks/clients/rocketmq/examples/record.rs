@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use midships_client_rocketmq::recording::{self, Wire};
+use midships_client_rocketmq::recording::{self, RecordedFrame};
 use midships_client_rocketmq::{
     Answer, CallError, Client, ClusterInfo, Frame, FrameError, ProductVersion, RecordedExchange,
     Reply, Request, SubscriptionGroup, Timeouts, TopicConfiguration, encode,
@@ -603,8 +603,8 @@ impl Recorder {
             server: self.version.clone(),
             command: format!("recordings/record JARS {}", self.version),
             request,
-            sent: Wire::of(&sent).context(RecordingSnafu { name })?,
-            received: Wire::of(&received).context(RecordingSnafu { name })?,
+            sent: RecordedFrame::of(&sent).context(RecordingSnafu { name })?,
+            received: RecordedFrame::of(&received).context(RecordingSnafu { name })?,
         };
         let path = self.directory.join(name).with_extension("json");
         let written = std::fs::create_dir_all(&self.directory).and_then(|()| {

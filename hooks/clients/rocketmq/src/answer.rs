@@ -149,9 +149,6 @@ pub struct TopicQueueSettings {
     pub system_flag: i64,
 }
 
-/// The former name of [`TopicQueueSettings`].
-pub use self::TopicQueueSettings as QueueRange;
-
 /// The version of a broker's metadata table, which brokers and name servers compare to detect
 /// changes.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]

@@ -5,8 +5,6 @@ use std::io;
 use std::time::Duration;
 
 pub use crate::message::CommitLogRecord;
-/// The former name of [`CommitLogRecord`].
-pub use crate::message::CommitLogRecord as Record;
 
 /// The magic number that marks the unused end of a commit log file.
 const BLANK: [u8; 4] = 0xcbd4_3194_u32.to_be_bytes();
@@ -16,7 +14,6 @@ const MAX_RECORD: usize = 32 << 20;
 
 /// The state of a broker's commit log, as the broker reports it.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct CommitLog {
     /// The offset of its first byte.
     pub start: u64,
@@ -81,9 +78,6 @@ pub struct RecordSplitter {
     taken: usize,
     position: u64,
 }
-
-/// The former name of [`RecordSplitter`].
-pub use self::RecordSplitter as Splitter;
 
 impl RecordSplitter {
     /// Creates a splitter whose first byte is at `position`, which must be the offset of a record.

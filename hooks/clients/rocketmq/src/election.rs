@@ -35,9 +35,6 @@ pub struct MasterElectionState {
     pub other: Map<String, serde_json::Value>,
 }
 
-/// The former name of [`MasterElectionState`].
-pub use self::MasterElectionState as Election;
-
 /// A broker that is registered with the controller.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -52,9 +49,6 @@ pub struct RegisteredBroker {
     /// All other fields of the response, unchanged.
     pub other: Map<String, serde_json::Value>,
 }
-
-/// The former name of [`RegisteredBroker`].
-pub use self::RegisteredBroker as ElectedBroker;
 
 pub(crate) fn read(root: &JsonNode) -> Result<Elections, DecodeError> {
     root.field(GROUPS)

@@ -47,9 +47,6 @@ pub enum ObjectKey {
     Object(Vec<(ObjectKey, Value)>),
 }
 
-/// The former name of [`ObjectKey`].
-pub use self::ObjectKey as Key;
-
 /// Why the input cannot be parsed.
 #[derive(Debug, Clone, Eq, PartialEq, Snafu)]
 pub enum Error {

@@ -38,9 +38,6 @@ pub struct CommitLogFollower {
     heard: Instant,
 }
 
-/// The former name of [`CommitLogFollower`].
-pub use self::CommitLogFollower as Follower;
-
 fn number(bytes: &[u8]) -> u64 {
     bytes
         .iter()

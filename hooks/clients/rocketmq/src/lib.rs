@@ -37,8 +37,6 @@ pub mod tls;
 pub mod topic_list;
 pub mod version;
 
-/// The former name of [`TopicQueueSettings`].
-pub use answer::TopicQueueSettings as QueueRange;
 pub use answer::{
     Answer, BrokerGroup, ClusterInfo, DataVersion, DecodeError, Message, Reply, SubscriptionGroup,
     SubscriptionGroups, TopicConfiguration, TopicConfigurations, TopicQueueSettings, TopicRoute,
@@ -47,31 +45,17 @@ pub use answer::{
 pub use client::{CallError, Client, Timeouts, is_address};
 pub use connections::{ClientConnection, ConsumerConnections};
 pub use credentials::Credentials;
-/// The former name of [`MasterElectionState`].
-pub use election::MasterElectionState as Election;
-/// The former name of [`RegisteredBroker`].
-pub use election::RegisteredBroker as ElectedBroker;
 pub use election::{Elections, MasterElectionState, RegisteredBroker};
 pub use frame::{Frame, FrameError};
 pub use message::StoredMessage;
 pub use message_requests::{MessageReply, MessageRequest};
-/// The former name of [`QueueOffsetRange`].
-pub use offsets::QueueOffsetRange as QueueExtent;
 pub use offsets::{
     ConsumeStatistics, ConsumerOffsets, DelayOffsets, QueueOffsetRange, QueueProgress,
     TopicStatistics,
 };
 pub use recording::RecordedExchange;
-/// The former name of [`RecordedExchange`].
-pub use recording::RecordedExchange as Recording;
 pub use replication::{ReplicaConnection, ReplicationStatus};
 pub use request::{Request, encode};
-/// The former name of [`TimerMessageCount`].
-pub use timers::TimerMessageCount as TimedMessages;
 pub use timers::{TimerMessageCount, TimerMetrics};
-/// The former name of [`TlsSettings`].
-pub use tls::TlsSettings as Encryption;
-/// The former name of [`TrustedCas`].
-pub use tls::TrustedCas as Authorities;
 pub use tls::{TlsError, TlsSettings, TrustedCas};
 pub use version::ProductVersion;

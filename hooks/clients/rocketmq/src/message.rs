@@ -19,7 +19,6 @@ pub struct Message {
 
 /// A message with all the fields of its commit log record.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct StoredMessage {
     /// The topic in which the message is stored.
     pub topic: String,
@@ -96,7 +95,6 @@ pub(crate) fn read_stored(mut bytes: &[u8]) -> Option<Vec<StoredMessage>> {
 
 /// A message in the commit log, read without copying.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct CommitLogRecord<'a> {
     /// The topic in which the message is stored.
     pub topic: Cow<'a, str>,

@@ -18,7 +18,6 @@ const CLIENT_VERSION: i32 = 393;
 
 /// A request about messages.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum MessageRequest {
     /// Request code 11: the messages of a queue from an offset on. It commits nothing, and does not wait.
     Pull {
@@ -103,7 +102,6 @@ pub enum MessageRequest {
 
 /// The response to a [`MessageRequest`].
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum MessageReply {
     /// The messages that a `Pull`, `Query` or `View` request found.
     Messages(Vec<StoredMessage>),

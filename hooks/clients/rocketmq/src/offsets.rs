@@ -43,9 +43,6 @@ pub struct QueueOffsetRange {
     pub updated: i64,
 }
 
-/// The former name of [`QueueOffsetRange`].
-pub use self::QueueOffsetRange as QueueExtent;
-
 /// A consumer group's progress on one broker (`ConsumeStats` in RocketMQ).
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]

@@ -22,9 +22,6 @@ pub struct RecordedExchange {
     pub received: RecordedFrame,
 }
 
-/// The former name of [`RecordedExchange`].
-pub use self::RecordedExchange as Recording;
-
 /// A frame without its length prefixes, in a readable form.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -34,9 +31,6 @@ pub struct RecordedFrame {
     /// The frame's body, as text or hexadecimal.
     pub body: Body,
 }
-
-/// The former name of [`RecordedFrame`].
-pub use self::RecordedFrame as Wire;
 
 /// A recorded frame body.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]

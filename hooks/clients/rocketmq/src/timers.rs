@@ -32,9 +32,6 @@ pub struct TimerMessageCount {
     pub changed: i64,
 }
 
-/// The former name of [`TimerMessageCount`].
-pub use self::TimerMessageCount as TimedMessages;
-
 impl TimerMetrics {
     pub(crate) fn read(root: &JsonNode) -> Result<Self, DecodeError> {
         let topic = |(name, node): (String, JsonNode)| {

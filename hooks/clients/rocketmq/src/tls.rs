@@ -4,8 +4,6 @@
 use std::fmt;
 use std::io;
 
-/// The former name of [`TrustedCas`].
-pub use midships_client_tls::TrustedCas as Authorities;
 pub(crate) use midships_client_tls::presents_any;
 pub use midships_client_tls::{TlsError, TrustedCas};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -25,9 +23,6 @@ pub struct TlsSettings {
     /// plaintext.
     is_required: bool,
 }
-
-/// The former name of [`TlsSettings`].
-pub use self::TlsSettings as Encryption;
 
 impl TlsSettings {
     /// Uses TLS with servers whose certificate was issued by one of these CAs. Unless

@@ -66,9 +66,6 @@ pub enum TlsError {
 #[derive(Clone, Debug)]
 pub struct TrustedCas(Arc<CaOnlyVerifier>);
 
-/// The former name of [`TrustedCas`].
-pub use self::TrustedCas as Authorities;
-
 impl TrustedCas {
     /// Trusts exactly these CA certificates.
     ///
@@ -107,15 +104,9 @@ pub struct ClientCertificate {
     pub key: PrivateKeyDer<'static>,
 }
 
-/// The former name of [`ClientCertificate`].
-pub use self::ClientCertificate as Identity;
-
 /// A TLS client configuration: the trusted CAs and an optional client certificate.
 #[derive(Clone)]
 pub struct TlsClientConfig(TlsConnector);
-
-/// The former name of [`TlsClientConfig`].
-pub use self::TlsClientConfig as Encryption;
 
 impl fmt::Debug for TlsClientConfig {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -10,7 +10,6 @@ const LONGEST_NOTICE: SignedDuration = SignedDuration::from_hours(7 * 24);
 
 /// The validity period of a certificate.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct Validity {
     /// Its `notBefore` time.
     pub start: Timestamp,

@@ -4,7 +4,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use midships_engine::journal::{Record, describe};
+use midships_engine::journal::{TaskRecord, describe};
 use midships_engine::report::Outcome;
 use midships_engine::runner::run;
 use midships_engine::simulation::{Fault, SimulatedWorld, locked};
@@ -76,7 +76,7 @@ fn a_task_that_lost_the_lease_gets_no_permit_and_saves_nothing() {
     );
     assert_eq!(outcome, Ok(Outcome::Superseded));
     assert_eq!(
-        Record::checkpoint::<u8>(&locked(&ground).journal, "copy"),
+        TaskRecord::checkpoint::<u8>(&locked(&ground).journal, "copy"),
         None
     );
 }
@@ -94,7 +94,7 @@ fn a_failed_task_does_not_block_an_upgrade_and_keeps_its_checkpoint() {
     assert_eq!(stuck, Ok(Outcome::Stuck(problem)));
     assert_eq!(run(&mut world, &ChangeSetting::to(2), "c"), Ok(DONE));
     assert_eq!(
-        Record::checkpoint(&locked(&ground).journal, "copy"),
+        TaskRecord::checkpoint(&locked(&ground).journal, "copy"),
         Some(7)
     );
 }

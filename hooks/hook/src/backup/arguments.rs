@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, Subcommand, ValueEnum};
 use jiff::Timestamp;
-use midships_backup_redis::continuous::point::{Point, RecoveryTarget};
+use midships_backup_redis::continuous::point::{LogPosition, RecoveryTarget};
 use midships_backup_redis::restore;
 use midships_engine::step::Problem;
 
@@ -124,8 +124,8 @@ fn directory(text: &str) -> Result<String, String> {
     }
 }
 
-fn event(text: &str) -> Result<Point, String> {
-    Point::parse(text)
+fn event(text: &str) -> Result<LogPosition, String> {
+    LogPosition::parse(text)
         .ok_or_else(|| "use an ID from the column EVENT of `backup history`".to_owned())
 }
 
@@ -297,7 +297,7 @@ pub struct RestoreArguments {
     pub to: Option<RecoveryTarget>,
     /// Restore the data from just before an event of `backup history`
     #[arg(long, value_name = "EVENT", value_parser = event, conflicts_with_all = ["backup", "file", "to"])]
-    pub before: Option<Point>,
+    pub before: Option<LogPosition>,
     /// Restore only this key, or the keys that match a pattern as in KEYS; repeatable. The target may have other data
     #[arg(long, value_name = "PATTERN", alias = "key")]
     pub keys: Vec<String>,
@@ -363,7 +363,7 @@ pub enum OverwriteMode {
     Everything,
 }
 
-impl From<OverwriteMode> for restore::Overwrite {
+impl From<OverwriteMode> for restore::OverwritePolicy {
     fn from(choice: OverwriteMode) -> Self {
         match choice {
             OverwriteMode::Never => Self::Never,

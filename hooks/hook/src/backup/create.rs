@@ -3,15 +3,15 @@
 use std::time::Duration;
 
 use indicatif::HumanBytes;
-use midships_backup::catalog::Catalog;
+use midships_backup::catalog::BackupCatalog;
 use midships_backup::codec::{Compression, Encoding};
-use midships_backup::draft::Destination;
+use midships_backup::draft::BackupDestination;
 use midships_backup::manifest::{BEFORE_RESTORE, DURING_RESTORE, Manifest};
 use midships_backup::metadata;
 use midships_backup::retention::Retention;
 use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::step::Problem;
-use midships_engine::task::{Control, Task};
+use midships_engine::task::{TaskHandle, TaskOptions};
 use midships_engine::world::StoredJournal;
 use midships_model::backup as values;
 use midships_model::redis::cluster_standby;
@@ -27,7 +27,7 @@ use crate::input::arguments::{SecretMounts, job_name};
 use crate::output::failure::Failure;
 use crate::output::log::format_problem;
 
-const TASK: Task = Task {
+const TASK: TaskOptions = TaskOptions {
     name: "create_backup",
     yields: true,
     log: note,
@@ -35,7 +35,7 @@ const TASK: Task = Task {
 
 struct BackupRequest {
     subject: BackupOrRestoreServers,
-    destination: Destination,
+    destination: BackupDestination,
     write_pause_milliseconds: u32,
     retention: Option<Retention>,
 }
@@ -112,7 +112,7 @@ fn is_demoted(applied: &ReleaseSettings) -> bool {
 }
 
 fn before_upgrade(
-    control: &Control,
+    control: &TaskHandle,
     settings: &ReleaseSettings,
     access: &SecretMounts,
 ) -> Result<String, Problem> {
@@ -181,7 +181,7 @@ impl BackupRequest {
                 &arguments.place.access,
                 LOCAL_PATIENCE,
             )?,
-            destination: Destination {
+            destination: BackupDestination {
                 store: storage::local(&arguments.place, arguments.checksums)?
                     .spooling(storage::spool_directory(), u64::MAX),
                 encoding: Encoding::new(compression, &arguments.recipient)?,
@@ -210,7 +210,7 @@ impl BackupRequest {
         } = backup.common.retention;
         Ok(Self {
             subject: running::servers(&settings.release, access)?,
-            destination: Destination {
+            destination: BackupDestination {
                 store: settings.store()?,
                 encoding: settings.encoding()?,
                 installation: settings.release.installation()?,
@@ -229,12 +229,12 @@ impl BackupRequest {
         })
     }
 
-    fn run(&self, control: &Control) -> Result<String, Problem> {
+    fn run(&self, control: &TaskHandle) -> Result<String, Problem> {
         let Self { destination, .. } = self;
         // Check the store first, so that the servers do not fork for a backup that cannot be
         // stored.
         control.begin(&format!("backing up to {}", destination.store), 0);
-        Catalog::read(&destination.store)?;
+        BackupCatalog::read(&destination.store)?;
         let (manifest, unit) = match &self.subject {
             BackupOrRestoreServers::Redis(servers) => {
                 expect_progress(control);
@@ -281,7 +281,7 @@ fn summary(manifest: &Manifest, unit: &str) -> Result<String, Problem> {
 #[cfg(test)]
 mod tests {
     use midships_model::redis::version::Version;
-    use midships_rdb::Format;
+    use midships_rdb::RdbVersion;
 
     use super::*;
 
@@ -289,7 +289,7 @@ mod tests {
     fn the_format_of_every_offered_version_is_known() {
         for &version in Version::SUPPORTED {
             assert!(
-                Format(version.snapshot_format().try_into().unwrap()).is_known(),
+                RdbVersion(version.snapshot_format().try_into().unwrap()).is_known(),
                 "{version:?}"
             );
         }

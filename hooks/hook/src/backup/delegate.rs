@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
-use midships_client_kubernetes::Apply;
+use midships_client_kubernetes::ApplyMode;
 use midships_client_kubernetes::job::manual::JobPodState;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
-use midships_operations_guards::objects::{Object, reference};
+use midships_engine::task::TaskHandle;
+use midships_operations_guards::objects::{ObjectMetadataAccess, reference};
 use serde_json::{Value, json};
 
 use super::job::ReleaseHandle;
@@ -32,7 +32,7 @@ pub fn missing_claim(release: &ReleaseHandle, name: &str) -> Result<Option<Strin
 }
 
 /// Runs the separate Job that mounts the backup PVC and takes the backup, and relays its log.
-pub fn run(control: &Control, release: &ReleaseHandle, spec: &Value) -> Result<String, Problem> {
+pub fn run(control: &TaskHandle, release: &ReleaseHandle, spec: &Value) -> Result<String, Problem> {
     let name = format!("{}-pvc-backup", release.full_name);
     release.request(async |client| {
         let jobs = client.resources::<Job>();
@@ -43,7 +43,7 @@ pub fn run(control: &Control, release: &ReleaseHandle, spec: &Value) -> Result<S
             json!({"name": name, "ownerReferences": own.iter().map(reference).collect::<Vec<_>>()});
         jobs.apply(
             json!({"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": spec}),
-            Apply::Normal,
+            ApplyMode::Normal,
         )
         .await
     })?;

@@ -6,19 +6,21 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use midships_backup::codec::Identities;
+use midships_backup::codec::DecryptionKeys;
 use midships_backup::continuous::now;
 use midships_backup::store::Store;
-use midships_backup_redis::continuous::standby::{self, Link, Member, Site};
+use midships_backup_redis::continuous::standby::{
+    self, ReplicaConnection, StandbyEnvironment, StandbyServer,
+};
 use midships_backup_redis::locked;
 use midships_client_kubernetes::{self as kubernetes, Answer, Query};
-use midships_client_redis::{Client, Information};
+use midships_client_redis::{Client, InfoFields};
 use midships_engine::step::Problem;
-use midships_engine::task::Task;
+use midships_engine::task::TaskOptions;
 use midships_model::fields::certificates::CERTIFICATE_KEY;
 use midships_model::manifest::values::ClusterReplication;
 use midships_model::redis::cluster_standby::{
-    FEEDER_PORT, FEEDER_SERVICE, Record, STATUS, SUFFIX, Status,
+    FEEDER_PORT, FEEDER_SERVICE, STATUS, SUFFIX, StandbyRecord, StandbyStatus,
 };
 use midships_operations_redis::cluster_standby::{configuration, incompatibility};
 
@@ -46,9 +48,9 @@ struct StandbyFeeder {
     replication: ClusterReplication,
     /// The primary's `NAMESPACE/FULLNAME`.
     primary: String,
-    settings: standby::Settings,
-    record: Mutex<Option<Record>>,
-    status: Mutex<Option<Status>>,
+    settings: standby::StandbySettings,
+    record: Mutex<Option<StandbyRecord>>,
+    status: Mutex<Option<StandbyStatus>>,
 }
 
 impl StandbyFeeder {
@@ -66,13 +68,12 @@ impl StandbyFeeder {
         );
         let replication = values.file.rendering.values.replication.clone();
         let members = desired.shards.iter().flat_map(|shard| {
-            shard
-                .servers
-                .iter()
-                .map(|it| Member::new(it.pod.clone(), it.address.clone(), shard.number as usize))
+            shard.servers.iter().map(|it| {
+                StandbyServer::new(it.pod.clone(), it.address.clone(), shard.number as usize)
+            })
         });
         let service = (format!("{full_name}-{FEEDER_SERVICE}"), FEEDER_PORT);
-        let mut settings = standby::Settings::new(
+        let mut settings = standby::StandbySettings::new(
             members.collect(),
             service,
             PathBuf::from(storage::SPOOL),
@@ -121,8 +122,8 @@ impl StandbyFeeder {
     }
 }
 
-impl Site for StandbyFeeder {
-    fn settings(&self) -> &standby::Settings {
+impl StandbyEnvironment for StandbyFeeder {
+    fn settings(&self) -> &standby::StandbySettings {
         &self.settings
     }
 
@@ -130,7 +131,7 @@ impl Site for StandbyFeeder {
         redis::credentials::client(&self.access)
     }
 
-    fn source(&self) -> Result<(Store, Identities), Problem> {
+    fn source(&self) -> Result<(Store, DecryptionKeys), Problem> {
         let store = storage::mounted(&self.replication.source)?.child(&self.primary);
         Ok((
             store,
@@ -138,7 +139,7 @@ impl Site for StandbyFeeder {
         ))
     }
 
-    fn secure(&self, socket: TcpStream) -> Result<Box<dyn Link>, Problem> {
+    fn secure(&self, socket: TcpStream) -> Result<Box<dyn ReplicaConnection>, Problem> {
         let Some(directory) = &self.access.tls else {
             return Ok(Box::new(socket));
         };
@@ -156,20 +157,15 @@ impl Site for StandbyFeeder {
         Ok(Box::new(rustls::StreamOwned::new(session, socket)))
     }
 
-    fn incompatibility(
-        &self,
-        server: &Information,
-        product: &str,
-        version: &str,
-    ) -> Option<String> {
+    fn incompatibility(&self, server: &InfoFields, product: &str, version: &str) -> Option<String> {
         incompatibility(server, product, version)
     }
 
-    fn record(&self) -> Option<Record> {
+    fn record(&self) -> Option<StandbyRecord> {
         locked(&self.record).clone()
     }
 
-    fn report(&self, status: &Status) {
+    fn report(&self, status: &StandbyStatus) {
         *locked(&self.status) = Some(status.clone());
     }
 
@@ -187,7 +183,7 @@ pub fn run(arguments: &FeedArguments) -> Result<(), Failure> {
     let feeder = Arc::new(feeder);
     let (running, scraped) = (feeder.clone(), feeder.clone());
     std::thread::spawn(move || {
-        let task = Task {
+        let task = TaskOptions {
             name: "feed",
             yields: false,
             log: |_| (),
@@ -218,10 +214,10 @@ async fn exchange(
     let client = kubernetes::Client::connect(Some(&release.namespace)).await?;
     let name = format!("{}-{SUFFIX}", release.full_name);
     let (query, mut is_failing) = (Query::ConfigMap { name: name.clone() }, false);
-    let mut last: Option<(Instant, Status)> = None;
+    let mut last: Option<(Instant, StandbyStatus)> = None;
     loop {
         if let Ok(Answer::ConfigMap(Some(map))) = client.ask(&query).await {
-            *locked(&feeder.record) = Some(Record::read(&map.data));
+            *locked(&feeder.record) = Some(StandbyRecord::read(&map.data));
         }
         let status = locked(&feeder.status).clone();
         if let Some(status) = status.filter(|new| {
@@ -234,7 +230,7 @@ async fn exchange(
             }
             // To detect a change of status, compare only the start of the error message, because
             // repeated storage errors differ in their details.
-            let gist = |status: &Status| {
+            let gist = |status: &StandbyStatus| {
                 status
                     .trouble
                     .as_ref()
@@ -257,7 +253,7 @@ async fn exchange(
 }
 
 /// Whether two statuses differ in anything but their timestamps.
-fn differs(old: &Status, new: &Status) -> bool {
+fn differs(old: &StandbyStatus, new: &StandbyStatus) -> bool {
     let mut old = old.clone();
     (old.updated, old.applied, old.recorded) =
         (new.updated, old.applied.and(new.applied), new.recorded);
@@ -267,7 +263,7 @@ fn differs(old: &Status, new: &Status) -> bool {
 async fn publish(
     client: &kubernetes::Client,
     release: &ReleaseHandle,
-    status: &Status,
+    status: &StandbyStatus,
     is_new: bool,
 ) -> Result<(), kubernetes::Error> {
     let reason = status
@@ -283,7 +279,7 @@ async fn publish(
         .await?;
     match reason.filter(|_| is_new) {
         Some(reason) => {
-            let store = kubernetes::Store::new(client.clone(), &release.full_name);
+            let store = kubernetes::JournalAndLeaseStore::new(client.clone(), &release.full_name);
             store
                 .create_warning("StandbyDegraded", &reason, &identity(Clock::start()))
                 .await
@@ -302,7 +298,7 @@ mod tests {
     fn the_alerts_read_the_metrics_and_the_lag_excludes_the_delay() {
         let mut replication = ClusterReplication::default();
         replication.delay_minutes = 2;
-        let mut status = Status::default();
+        let mut status = StandbyStatus::default();
         status.applied = Some(now() - 150_000_000);
         let feeder = StandbyFeeder {
             access: SecretMounts {
@@ -311,7 +307,12 @@ mod tests {
             },
             replication,
             primary: String::new(),
-            settings: standby::Settings::new(Vec::new(), (String::new(), 0), PathBuf::new(), note),
+            settings: standby::StandbySettings::new(
+                Vec::new(),
+                (String::new(), 0),
+                PathBuf::new(),
+                note,
+            ),
             record: Mutex::default(),
             status: Mutex::new(Some(status)),
         };

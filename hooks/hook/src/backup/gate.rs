@@ -1,7 +1,7 @@
 //! Controls the gate that blocks clients of a new Redis release until its restore has finished.
 
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use super::job::ReleaseHandle;
 use super::running;
@@ -35,7 +35,7 @@ pub fn keep_open(release: &ReleaseHandle) -> Result<(), Problem> {
 
 /// Stops rejecting client connections, on the running servers and on those that start later.
 pub fn open(
-    control: &Control,
+    control: &TaskHandle,
     release: &ReleaseHandle,
     access: &SecretMounts,
 ) -> Result<(), Problem> {

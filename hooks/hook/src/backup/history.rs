@@ -1,8 +1,8 @@
 //! `backup history`: prints the key changes and database flushes in a continuous backup.
 
 use midships_answers::{Column, table};
-use midships_backup_redis::continuous::Recording;
-use midships_backup_redis::continuous::history::{Effect, Event, Search};
+use midships_backup_redis::continuous::ContinuousBackup;
+use midships_backup_redis::continuous::history::{KeyChangeEvent, KeyChangeKind, SearchCriteria};
 use midships_engine::step::Problem;
 use serde_json::{Value, json};
 
@@ -26,7 +26,7 @@ const COLUMNS: [Column; 7] = [
 pub fn run(arguments: &HistoryArguments) -> Result<(), Failure> {
     let HistoryArguments { place, output, .. } = arguments;
     let store = inspect::store(place, arguments.origin.from.as_deref())?;
-    let recording = Recording::read(
+    let recording = ContinuousBackup::read(
         &store,
         inspect::identities(place, arguments.identity.as_deref())?,
     )?;
@@ -34,7 +34,7 @@ pub fn run(arguments: &HistoryArguments) -> Result<(), Failure> {
         let remedy = "set backup.continuous.enabled, or name the release that had it with --from";
         return Err(Problem::new(store, "nothing has been recorded here", remedy).into());
     }
-    let mut search = Search::new(&arguments.keys, arguments.limit.into());
+    let mut search = SearchCriteria::new(&arguments.keys, arguments.limit.into());
     (search.since, search.until) = (arguments.since, arguments.until);
     succeeded(inspect::task(*output).run_detached(&|control| {
         let events = recording
@@ -60,23 +60,23 @@ pub fn run(arguments: &HistoryArguments) -> Result<(), Failure> {
     }))
 }
 
-fn effect(event: &Event) -> &'static str {
+fn effect(event: &KeyChangeEvent) -> &'static str {
     match event.effect {
-        Effect::Deleted => "deleted",
-        Effect::Flushed => "flushed",
+        KeyChangeKind::Deleted => "deleted",
+        KeyChangeKind::Flushed => "flushed",
         _ => "written",
     }
 }
 
 /// Escapes control characters, and every other byte beyond ASCII if the key is not UTF-8.
-fn key(event: &Event) -> String {
+fn key(event: &KeyChangeEvent) -> String {
     std::str::from_utf8(&event.key).map_or_else(
         |_| event.key.escape_ascii().to_string(),
         |text| text.escape_debug().to_string(),
     )
 }
 
-fn row(event: &Event) -> [String; 7] {
+fn row(event: &KeyChangeEvent) -> [String; 7] {
     let shards: Vec<_> = event.shards.iter().map(ToString::to_string).collect();
     [
         event.point.time(),
@@ -89,7 +89,7 @@ fn row(event: &Event) -> [String; 7] {
     ]
 }
 
-fn document(event: &Event) -> Value {
+fn document(event: &KeyChangeEvent) -> Value {
     json!({
         "id": event.point.to_string(),
         "time": event.point.time(),
@@ -97,6 +97,6 @@ fn document(event: &Event) -> Value {
         "command": event.command,
         "database": event.database,
         "shards": event.shards,
-        "key": (event.effect != Effect::Flushed).then(|| key(event)),
+        "key": (event.effect != KeyChangeKind::Flushed).then(|| key(event)),
     })
 }

@@ -7,17 +7,17 @@ use std::path::Path;
 
 use indicatif::HumanBytes;
 use midships_answers::{Column, or_nothing, table};
-use midships_backup::catalog::Catalog;
-use midships_backup::codec::Identities;
-use midships_backup::continuous::Archive;
+use midships_backup::catalog::BackupCatalog;
+use midships_backup::codec::DecryptionKeys;
+use midships_backup::continuous::RecordingDirectory;
 use midships_backup::manifest::Manifest;
-use midships_backup::source::Source;
+use midships_backup::source::RestoreSource;
 use midships_backup::store::Store;
-use midships_backup_redis::continuous::Recording;
+use midships_backup_redis::continuous::ContinuousBackup;
 use midships_backup_redis::continuous::point::RecoveryTarget;
 use midships_backup_redis::{self as redis, PRODUCTS};
 use midships_engine::step::Problem;
-use midships_engine::task::{Control, Task};
+use midships_engine::task::{TaskHandle, TaskOptions};
 use serde_json::{Value, json};
 
 use super::arguments::{BackupSelection, SourceRelease, StoreArguments};
@@ -30,7 +30,7 @@ use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log::{self, format_problem};
 
-pub const TASK: Task = Task {
+pub const TASK: TaskOptions = TaskOptions {
     name: "read_backup",
     yields: false,
     log: note,
@@ -38,10 +38,10 @@ pub const TASK: Task = Task {
 
 /// Returns the task settings for a command that only reads backups. For JSON output, progress
 /// messages are off, so that only the document is printed.
-pub fn task(output: OutputFormat) -> Task {
+pub fn task(output: OutputFormat) -> TaskOptions {
     match output {
         OutputFormat::Text | OutputFormat::Wide => TASK,
-        OutputFormat::Json => Task {
+        OutputFormat::Json => TaskOptions {
             log: |_| (),
             ..TASK
         },
@@ -63,7 +63,7 @@ pub fn store(place: &StoreArguments, from: Option<&str>) -> Result<Store, Failur
 }
 
 /// The private keys of the release, or those in a local file.
-pub fn identities(place: &StoreArguments, file: Option<&Path>) -> Result<Identities, Failure> {
+pub fn identities(place: &StoreArguments, file: Option<&Path>) -> Result<DecryptionKeys, Failure> {
     Ok(match &place.desired {
         Some(path) => storage::mounted_identities(
             &ReleaseSettings::read(path)?
@@ -76,9 +76,9 @@ pub fn identities(place: &StoreArguments, file: Option<&Path>) -> Result<Identit
     })
 }
 
-pub fn source(selection: &BackupSelection) -> Result<Source, Failure> {
+pub fn source(selection: &BackupSelection) -> Result<RestoreSource, Failure> {
     let identities = identities(&selection.place, selection.identity.as_deref())?;
-    Ok(Source::backup(
+    Ok(RestoreSource::backup(
         &store(&selection.place, None)?,
         &selection.backup,
         identities,
@@ -110,12 +110,12 @@ pub fn list(
     output: OutputFormat,
 ) -> Result<Exit, Failure> {
     let read = |store: Store| {
-        let found: Vec<_> = Catalog::read(&store)?.backups().collect();
+        let found: Vec<_> = BackupCatalog::read(&store)?.backups().collect();
         // Do not fail yet if the continuous backup cannot be read, because the credentials may be
         // limited to the release's backup directory.
         Ok((
             found,
-            Archive::beside(&store).and_then(|archive| archive.timeline()),
+            RecordingDirectory::beside(&store).and_then(|archive| archive.timeline()),
             store,
         ))
     };
@@ -222,7 +222,7 @@ pub fn verify(selection: &BackupSelection, output: OutputFormat) -> Result<Exit,
     ))
 }
 
-fn verify_objects(control: &Control, source: &Source) -> Result<String, Problem> {
+fn verify_objects(control: &TaskHandle, source: &RestoreSource) -> Result<String, Problem> {
     let (id, is_redis) = (source.name(), source.require_product(&PRODUCTS).is_ok());
     control.begin(&format!("verifying {id}"), source.size_bytes());
     let mut objects = source.objects.iter();
@@ -249,7 +249,7 @@ fn has_messages(place: &StoreArguments, store: &Store) -> Result<bool, Failure> 
     if let Some(path) = &place.desired {
         return Ok(!ReleaseSettings::read(path)?.is_redis());
     }
-    let timeline = Archive::beside(store).and_then(|archive| archive.timeline());
+    let timeline = RecordingDirectory::beside(store).and_then(|archive| archive.timeline());
     Ok(timeline.is_ok_and(|it| it.chains.iter().any(|chain| !chain.head.logs().is_empty())))
 }
 
@@ -272,7 +272,8 @@ pub fn drill(selection: &BackupSelection, program: Option<&Path>) -> Result<(), 
             windows::require_recent(&store).map(|()| summary)
         }));
     }
-    let recording = Recording::read(&store, identities(place, selection.identity.as_deref())?);
+    let recording =
+        ContinuousBackup::read(&store, identities(place, selection.identity.as_deref())?);
     let recording = match place.desired {
         _ if !is_latest => None,
         Some(_) => records(place)?.then_some(recording).transpose()?,
@@ -280,7 +281,7 @@ pub fn drill(selection: &BackupSelection, program: Option<&Path>) -> Result<(), 
             .ok()
             .filter(|it| it.timeline().windows().next().is_some()),
     };
-    let (workshop, catalog) = (tools.workshop(), Catalog::read(&store)?);
+    let (workshop, catalog) = (tools.workshop(), BackupCatalog::read(&store)?);
     if recording.is_none() || catalog.ids().next().is_some() {
         let source = source(selection)?;
         source.require_product(&PRODUCTS)?;

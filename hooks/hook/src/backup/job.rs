@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use midships_backup::codec::{Compression, Encoding};
 use midships_backup::store::Store;
-use midships_client_kubernetes::{self as kubernetes, Answer, Claim, Client, Query};
+use midships_client_kubernetes::{self as kubernetes, Answer, Client, Pvc, Query};
 use midships_engine::journal::{FORMAT, Journal, Plan, PlanOutcome, PlannedStep};
 use midships_engine::report::Outcome;
 use midships_engine::step::{Limits, Moment, Problem};
-use midships_engine::task::{Control, Task, Work};
-use midships_engine::world::{Interrupted, StoredJournal, World};
+use midships_engine::task::{TaskHandle, TaskOptions, Work};
+use midships_engine::world::{Interrupted, RunnerIo, StoredJournal};
 use midships_model::redis::backup::ClusterBackup;
 use midships_model::{backup as values, redis, redis_cluster, redis_sentinel};
 use serde::de::DeserializeOwned;
@@ -35,7 +35,7 @@ pub const LOCAL_PATIENCE: Duration = Duration::from_secs(4);
 const STALL_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Ends a task that stalls, so that it does not hold the lease until the Job's deadline.
-pub fn expect_progress(control: &Control) {
+pub fn expect_progress(control: &TaskHandle) {
     control.expect_progress(STALL_TIMEOUT, |problem| {
         let failure = Failure::Ended(Outcome::Stuck(problem.clone()), Vec::new());
         std::process::exit(failure.conclude(Clock::start(), None).code());
@@ -168,14 +168,14 @@ impl ReleaseHandle {
         &self,
         suffix: &str,
         data: &BTreeMap<&str, String>,
-        owners: &[Claim],
+        owners: &[Pvc],
     ) -> Result<(), Problem> {
         let name = format!("{}-{suffix}", self.full_name);
         self.request(async |client| client.apply_config_map(&name, data, owners).await)
     }
 
     /// The PVCs of the servers.
-    pub fn claims(&self) -> Result<Vec<Claim>, Problem> {
+    pub fn claims(&self) -> Result<Vec<Pvc>, Problem> {
         let query = Query::Claims {
             cluster: self.full_name.clone(),
         };
@@ -235,7 +235,7 @@ impl ReleaseHandle {
             shared: Vec::new(),
         };
         self.request(async |client| {
-            let mut store = kubernetes::Store::new(client, &self.full_name);
+            let mut store = kubernetes::JournalAndLeaseStore::new(client, &self.full_name);
             let stored = store
                 .read_journal()
                 .await
@@ -272,12 +272,12 @@ impl ReleaseHandle {
 
     /// Runs a task while it holds the release's lease. If the task gives up the lease to an
     /// upgrade, it starts again after that upgrade.
-    pub fn run(&self, task: &Task, work: Work) -> Result<(), Failure> {
+    pub fn run(&self, task: &TaskOptions, work: Work) -> Result<(), Failure> {
         let clock = Clock::start();
         let mut world = RealWorld::connect(
             clock,
             &self.namespace,
-            |client| kubernetes::Store::new(client, &self.full_name),
+            |client| kubernetes::JournalAndLeaseStore::new(client, &self.full_name),
             NoOpAdapter,
         )?;
         let identity = world.identity().to_owned();

@@ -5,8 +5,8 @@ use std::sync::OnceLock;
 use indicatif::HumanBytes;
 use midships_answers::Column::{Number, Text};
 use midships_answers::{or_nothing, table};
-use midships_backup::source::Source;
-use midships_backup_redis::key_report::{Group, LargeKey, Report};
+use midships_backup::source::RestoreSource;
+use midships_backup_redis::key_report::{KeyGroupTotals, KeyMemoryReport, LargeKey};
 use serde_json::json;
 
 use super::arguments::KeysArguments;
@@ -26,7 +26,7 @@ pub fn run(arguments: &KeysArguments) -> Result<Exit, Failure> {
     };
     let outcome = inspect::task(output).run_detached(&|control| {
         let (limit, separators) = (arguments.limit.into(), arguments.separators.as_bytes());
-        let _ = report.set(Report::read(
+        let _ = report.set(KeyMemoryReport::read(
             control,
             &source,
             limit,
@@ -52,22 +52,22 @@ fn source(
     KeysArguments {
         selection, file, ..
     }: &KeysArguments,
-) -> Result<Source, Failure> {
+) -> Result<RestoreSource, Failure> {
     if file.is_empty() {
         return inspect::source(selection);
     }
     let identities = inspect::identities(&selection.place, selection.identity.as_deref())?;
-    Ok(Source::files(
+    Ok(RestoreSource::files(
         &inspect::store(&selection.place, None)?,
         file,
         identities,
     )?)
 }
 
-fn text(report: &Report) -> String {
+fn text(report: &KeyMemoryReport) -> String {
     let (size, total) = (|bytes| HumanBytes(bytes).to_string(), report.total);
-    let groups = |groups: &[Group], title| {
-        let row = |group: &Group| {
+    let groups = |groups: &[KeyGroupTotals], title| {
+        let row = |group: &KeyGroupTotals| {
             let share =
                 u128::from(group.sum.memory_bytes) * 1_000 / u128::from(total.memory_bytes.max(1));
             let least = if group.uncounted_bytes > 0 { ">=" } else { "" };

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use midships_backup::source::Source;
+use midships_backup::source::RestoreSource;
 use midships_backup::store::Store;
-use midships_backup_redis::Servers;
-use midships_backup_redis::live::{self, Activity};
+use midships_backup_redis::ServerEndpoints;
+use midships_backup_redis::live::{self, WriteCounters};
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use midships_model::redis_restore::LiveSource;
 
 use crate::families::redis::source;
@@ -24,18 +24,18 @@ pub fn address(values: &LiveSource) -> String {
 
 /// One attempt to copy running servers.
 pub struct LiveCopyAttempt<'a> {
-    control: &'a Control,
+    control: &'a TaskHandle,
     values: &'a LiveSource,
     servers: live::LiveSource,
     /// The source's write counters before the snapshot.
-    pub activity: Activity,
+    pub activity: WriteCounters,
 }
 
 impl<'a> LiveCopyAttempt<'a> {
     pub fn start(
-        control: &'a Control,
+        control: &'a TaskHandle,
         values: &'a LiveSource,
-        target: &Servers,
+        target: &ServerEndpoints,
     ) -> Result<Self, Problem> {
         let client = source::client("liveSource", &values.authentication)?;
         admission::wait(&[address(values)]);
@@ -52,7 +52,7 @@ impl<'a> LiveCopyAttempt<'a> {
 
     /// Takes snapshots of the source's servers. Fails if the source has already received writes
     /// that the snapshots lack.
-    pub fn capture(&self, scratch: &Store) -> Result<Source, Problem> {
+    pub fn capture(&self, scratch: &Store) -> Result<RestoreSource, Problem> {
         self.control.pause(WATCH)?;
         self.check_writes("retry")?;
         let source = self.servers.capture(self.control, scratch)?;

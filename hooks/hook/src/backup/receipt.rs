@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use midships_model::fields::StorageMode;
 use midships_model::view::ReleaseValues;
 
@@ -36,7 +36,7 @@ pub fn revoke(release: &ReleaseHandle) -> Result<(), Problem> {
 
 /// Whether an earlier installation finished this request, and its data is still there.
 pub fn is_valid(
-    control: &Control,
+    control: &TaskHandle,
     settings: &ReleaseSettings,
     subject: &BackupOrRestoreServers,
     request: &str,

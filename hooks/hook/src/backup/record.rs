@@ -6,15 +6,15 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use midships_backup::codec::Encoding;
-use midships_backup::continuous::recorder::Host;
+use midships_backup::continuous::recorder::RecorderHost;
 use midships_backup::continuous::{now, shown};
-use midships_backup::draft::Destination;
+use midships_backup::draft::BackupDestination;
 use midships_backup_brokers::messages;
-use midships_backup_redis::Servers;
-use midships_backup_redis::continuous::recorder::{self, Site, Status};
+use midships_backup_redis::ServerEndpoints;
+use midships_backup_redis::continuous::recorder::{self, RecorderEnvironment, RecordingStatus};
 use midships_client_kubernetes::Client;
 use midships_engine::step::Problem;
-use midships_engine::task::Task;
+use midships_engine::task::TaskOptions;
 use midships_model::redis::cluster_standby;
 use midships_model::redis::replication::Role;
 use midships_questions_releases::recorder as keys;
@@ -37,9 +37,9 @@ const HEARTBEAT: Duration = Duration::from_secs(30);
 
 struct Recorder<'a> {
     arguments: &'a RecordArguments,
-    settings: recorder::Settings,
+    settings: recorder::RecorderLimits,
     installation: String,
-    status: Arc<Mutex<Status>>,
+    status: Arc<Mutex<RecordingStatus>>,
     is_stopping: AtomicBool,
 }
 
@@ -57,12 +57,12 @@ impl Recorder<'_> {
     }
 }
 
-impl Host for &Recorder<'_> {
-    fn settings(&self) -> &recorder::Settings {
+impl RecorderHost for &Recorder<'_> {
+    fn settings(&self) -> &recorder::RecorderLimits {
         &self.settings
     }
 
-    fn destination(&self) -> Result<Destination, Problem> {
+    fn destination(&self) -> Result<BackupDestination, Problem> {
         let place = &self.arguments.place;
         let (store, encoding) = match place.desired.as_deref().map(mounted).transpose()? {
             Some(settings) => (settings.store()?, settings.encoding()?),
@@ -71,7 +71,7 @@ impl Host for &Recorder<'_> {
                 Encoding::default(),
             ),
         };
-        Ok(Destination {
+        Ok(BackupDestination {
             store,
             encoding,
             installation: self.installation.clone(),
@@ -83,7 +83,7 @@ impl Host for &Recorder<'_> {
         self.is_stopping.load(Ordering::Relaxed)
     }
 
-    fn report(&self, status: &Status) {
+    fn report(&self, status: &RecordingStatus) {
         self.status
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
@@ -91,12 +91,12 @@ impl Host for &Recorder<'_> {
     }
 }
 
-impl Site for Recorder<'_> {
-    fn settings(&self) -> &recorder::Settings {
+impl RecorderEnvironment for Recorder<'_> {
+    fn settings(&self) -> &recorder::RecorderLimits {
         &self.settings
     }
 
-    fn servers(&self) -> Result<Servers, Problem> {
+    fn servers(&self) -> Result<ServerEndpoints, Problem> {
         let RecordArguments {
             place, addresses, ..
         } = self.arguments;
@@ -109,7 +109,7 @@ impl Site for Recorder<'_> {
             }
         };
         match subject {
-            BackupOrRestoreServers::Redis(servers) => Ok(Servers {
+            BackupOrRestoreServers::Redis(servers) => Ok(ServerEndpoints {
                 patience: LOCAL_PATIENCE,
                 ..servers
             }),
@@ -117,8 +117,8 @@ impl Site for Recorder<'_> {
         }
     }
 
-    fn destination(&self) -> Result<Destination, Problem> {
-        Host::destination(&self)
+    fn destination(&self) -> Result<BackupDestination, Problem> {
+        RecorderHost::destination(&self)
     }
 
     fn has_configured_backlog(&self) -> bool {
@@ -148,21 +148,21 @@ impl Site for Recorder<'_> {
             .unwrap_or_default()
     }
 
-    fn site_record(&self) -> Option<cluster_standby::Record> {
+    fn site_record(&self) -> Option<cluster_standby::StandbyRecord> {
         let stored = self
             .values()?
             .release
             .config_map(cluster_standby::SUFFIX)
             .ok()?;
-        Some(cluster_standby::Record::read(&stored?.data))
+        Some(cluster_standby::StandbyRecord::read(&stored?.data))
     }
 
     fn is_stopping(&self) -> bool {
-        Host::is_stopping(&self)
+        RecorderHost::is_stopping(&self)
     }
 
-    fn report(&self, status: &Status) {
-        Host::report(&self, status);
+    fn report(&self, status: &RecordingStatus) {
+        RecorderHost::report(&self, status);
     }
 }
 
@@ -175,9 +175,9 @@ pub fn run(arguments: &RecordArguments) -> Result<(), Failure> {
         .transpose()?;
     let settings = if let Some(values) = &values {
         let continuous = &values.file.rendering.values.backup.continuous;
-        recorder::Settings::of(continuous, storage::SPOOL.into(), note)
+        recorder::RecorderLimits::of(continuous, storage::SPOOL.into(), note)
     } else {
-        let mut settings = recorder::Settings::new(storage::spool_directory(), note);
+        let mut settings = recorder::RecorderLimits::new(storage::spool_directory(), note);
         settings.set_write_once(arguments.write_once);
         settings
     };
@@ -227,7 +227,7 @@ pub fn run(arguments: &RecordArguments) -> Result<(), Failure> {
             recorder.is_stopping.store(true, Ordering::Relaxed);
             served?.map_err(|error| Failure::Crash(format!("metrics: {error}")))
         });
-        let task = Task {
+        let task = TaskOptions {
             name: "record",
             yields: false,
             log: |_| (),
@@ -247,7 +247,7 @@ pub fn run(arguments: &RecordArguments) -> Result<(), Failure> {
 
 /// Formats the recorder's status as Prometheus metrics. If a gap in the continuous backup has not
 /// ended yet, the current time is reported as its end.
-fn scrape(status: &Status) -> String {
+fn scrape(status: &RecordingStatus) -> String {
     let gap = status.gap.as_ref().map(|gap| gap.to.unwrap_or_else(now));
     let gauge =
         |name, help, time: Option<i64>| metrics::gauge(name, help, time.unwrap_or(0) / 1_000_000);
@@ -259,12 +259,12 @@ fn scrape(status: &Status) -> String {
 }
 
 /// Keeps the ConfigMap that `doctor` reads up to date. It never returns, and a failure never disturbs the recording.
-async fn publish(release: Option<&ReleaseHandle>, status: impl Fn() -> Status) {
-    let mut last: Option<(Instant, Status)> = None;
+async fn publish(release: Option<&ReleaseHandle>, status: impl Fn() -> RecordingStatus) {
+    let mut last: Option<(Instant, RecordingStatus)> = None;
     loop {
         tokio::time::sleep(Duration::from_millis(250)).await;
         let status = status();
-        let is_known = |(time, old): &(Instant, Status)| {
+        let is_known = |(time, old): &(Instant, RecordingStatus)| {
             time.elapsed() < HEARTBEAT
                 && (&old.gap, &old.problems, old.recoverable.is_some())
                     == (&status.gap, &status.problems, status.recoverable.is_some())
@@ -324,7 +324,7 @@ mod tests {
 
     #[test]
     fn the_alerts_read_the_metrics() {
-        let mut status = Status::default();
+        let mut status = RecordingStatus::default();
         status.recoverable = Some(7_000_001);
         let text = scrape(&status);
         for (metric, value) in [(RECOVERABLE, 7), (GAP, 0)] {

@@ -1,10 +1,10 @@
 //! The Job that `backup restore RELEASE` starts. It restores a point in time, a backup or selected
 //! keys into that release.
 
-use midships_backup_redis::restore::Overwrite;
+use midships_backup_redis::restore::OverwritePolicy;
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
-use midships_engine::task::Task;
+use midships_engine::task::TaskOptions;
 use midships_model::backup as values;
 use serde_json::json;
 
@@ -18,7 +18,7 @@ use crate::output::failure::Failure;
 
 /// A restore of selected keys has its own entry in the journal. It must not count as a restore of
 /// the whole release, whether it finishes or not.
-const SOME_KEYS: Task = Task {
+const SOME_KEYS: TaskOptions = TaskOptions {
     name: task_names::SOME_KEYS,
     ..ON_DEMAND
 };
@@ -64,7 +64,7 @@ pub fn run(arguments: &RestoreArguments) -> Result<(), Failure> {
         match unfinished {
             // Resume the unfinished restore. Otherwise, the keys that it has already written would
             // make the same command refuse the target as not empty.
-            Some(unfinished) if overwrite == Overwrite::Never => control.save(&RestoreCheckpoint {
+            Some(unfinished) if overwrite == OverwritePolicy::Never => control.save(&RestoreCheckpoint {
                 owner: fresh.owner.clone(),
                 ..unfinished
             })?,

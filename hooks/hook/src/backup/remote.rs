@@ -2,7 +2,7 @@
 
 use clap::ValueEnum;
 use midships_answers::terminal;
-use midships_backup_redis::restore::Overwrite;
+use midships_backup_redis::restore::OverwritePolicy;
 use midships_engine::step::Problem;
 
 use super::arguments::{
@@ -123,7 +123,7 @@ fn history_flags(history: &HistoryArguments) -> impl Iterator<Item = String> {
 }
 
 fn restore_flags(restore: &RestoreArguments) -> Result<Vec<String>, Failure> {
-    Overwrite::from(restore.overwrite).check(&restore.keys)?;
+    OverwritePolicy::from(restore.overwrite).check(&restore.keys)?;
     let flags = [
         Some(
             restore

@@ -2,10 +2,10 @@
 
 use std::sync::OnceLock;
 
-use midships_backup_redis::restore::{KEEP_DATA, Overwrite};
-use midships_engine::journal::{Record, hash};
+use midships_backup_redis::restore::{KEEP_DATA, OverwritePolicy};
+use midships_engine::journal::{TaskRecord, hash};
 use midships_engine::step::Problem;
-use midships_engine::task::Task;
+use midships_engine::task::TaskOptions;
 use midships_engine::world::StoredJournal;
 use midships_model::backup::location::StoreType;
 use midships_model::{backup as values, redis_restore};
@@ -21,18 +21,18 @@ use crate::output::failure::Failure;
 use crate::output::log::format_problem;
 
 const REPEAT: &str = "to restore it again, reinstall this release";
-const AT_INSTALL: Task = Task {
+const AT_INSTALL: TaskOptions = TaskOptions {
     name: task_names::AT_INSTALL,
     yields: false,
     log: note,
 };
-pub const ON_DEMAND: Task = Task {
+pub const ON_DEMAND: TaskOptions = TaskOptions {
     name: task_names::ON_DEMAND,
     ..AT_INSTALL
 };
 
-fn checkpoint(journal: &StoredJournal, task: &Task) -> RestoreCheckpoint {
-    Record::checkpoint(journal, task.name).unwrap_or_default()
+fn checkpoint(journal: &StoredJournal, task: &TaskOptions) -> RestoreCheckpoint {
+    TaskRecord::checkpoint(journal, task.name).unwrap_or_default()
 }
 
 /// Whether the release still waits for its restore at install time.
@@ -79,7 +79,7 @@ fn local(arguments: &flags::RestoreArguments) -> Result<(), Failure> {
     if preview::is_needed(arguments) {
         let (keys, quiet) = (
             OnceLock::new(),
-            Task {
+            TaskOptions {
                 log: |_| (),
                 ..ON_DEMAND
             },
@@ -132,7 +132,7 @@ fn at_install(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), F
             })?;
             return Ok(result);
         }
-        let result = RestoreRequest::of_release(release, &wanted, Overwrite::Never, access)
+        let result = RestoreRequest::of_release(release, &wanted, OverwritePolicy::Never, access)
             .and_then(|mut request| {
                 request.revokes = Some(release);
                 request.run(control, fresh)
@@ -204,9 +204,9 @@ fn on_demand(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), Fa
         ..values::Restore::default()
     });
     let overwrite = match values.overwrite {
-        redis_restore::Overwrite::Never => Overwrite::Never,
-        redis_restore::Overwrite::MatchingKeys => Overwrite::MatchingKeys,
-        redis_restore::Overwrite::Everything => Overwrite::Everything,
+        redis_restore::OverwritePolicy::Never => OverwritePolicy::Never,
+        redis_restore::OverwritePolicy::MatchingKeys => OverwritePolicy::MatchingKeys,
+        redis_restore::OverwritePolicy::Everything => OverwritePolicy::Everything,
     };
     let fresh = RestoreCheckpoint {
         owner: own.installation()?,

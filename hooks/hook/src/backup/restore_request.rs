@@ -2,21 +2,23 @@
 
 use std::sync::OnceLock;
 
-use midships_backup::catalog::Catalog;
-use midships_backup::codec::Identities;
-use midships_backup::continuous::{Archive, now, shown};
+use midships_backup::catalog::BackupCatalog;
+use midships_backup::codec::DecryptionKeys;
+use midships_backup::continuous::{RecordingDirectory, now, shown};
 use midships_backup::manifest::taken;
-use midships_backup::metadata::{self, Metadata};
-use midships_backup::source::Source;
+use midships_backup::metadata::{self, MetadataBackupProvider};
+use midships_backup::source::RestoreSource;
 use midships_backup::store::Store;
-use midships_backup_redis::Servers;
-use midships_backup_redis::continuous::Recording;
-use midships_backup_redis::continuous::point::{Point, RecoveryTarget};
-use midships_backup_redis::live::Activity;
-use midships_backup_redis::restore::{Options, Overwrite, Position, Restore, RestoreCounts};
-use midships_engine::journal::Record;
+use midships_backup_redis::ServerEndpoints;
+use midships_backup_redis::continuous::ContinuousBackup;
+use midships_backup_redis::continuous::point::{LogPosition, RecoveryTarget};
+use midships_backup_redis::live::WriteCounters;
+use midships_backup_redis::restore::{
+    self, OverwritePolicy, Restore, RestoreCounts, RestoreOptions,
+};
+use midships_engine::journal::TaskRecord;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use midships_model::backup as values;
 use midships_model::redis_restore::LiveSource;
 use serde::{Deserialize, Serialize};
@@ -55,12 +57,12 @@ pub struct RestoreCheckpoint {
     /// The position in the continuous backup that the requested time resolved to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub point: Option<String>,
-    pub position: Option<Position>,
+    pub position: Option<restore::RestoreCheckpoint>,
     /// Instructions for restoring the overwritten data.
     pub undo: Option<String>,
     /// The write counters of a live source before the snapshot that `position` belongs to.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub activity: Option<Activity>,
+    pub activity: Option<WriteCounters>,
     /// The summary, once finished.
     pub result: Option<String>,
     /// When the restore began to change the target, and when it ended, in Unix microseconds.
@@ -97,8 +99,8 @@ pub struct RestoreRequest<'a> {
     store: Store,
     backup: &'a str,
     files: &'a [String],
-    identities: Identities,
-    overwrite: Overwrite,
+    identities: DecryptionKeys,
+    overwrite: OverwritePolicy,
     /// The patterns of the keys to restore; empty for all. `None` if a chart requests the restore,
     /// because charts cannot select keys.
     keys: Option<&'a [String]>,
@@ -165,7 +167,7 @@ impl<'a> RestoreRequest<'a> {
     pub fn of_release(
         target: &ReleaseHandle,
         wanted: &'a values::Restore,
-        overwrite: Overwrite,
+        overwrite: OverwritePolicy,
         access: &SecretMounts,
     ) -> Result<Self, Problem> {
         if crate::input::desired::is_offline() {
@@ -197,11 +199,11 @@ impl<'a> RestoreRequest<'a> {
     pub fn can_move_on(&self) -> bool {
         matches!(self.moment, Some((RecoveryTarget::Latest, _)))
             && !self.is_own
-            && self.overwrite == Overwrite::Everything
+            && self.overwrite == OverwritePolicy::Everything
     }
 
     /// The number of keys that a Redis target has now.
-    pub fn target_keys(&self, control: &Control) -> Result<u64, Problem> {
+    pub fn target_keys(&self, control: &TaskHandle) -> Result<u64, Problem> {
         match &self.subject {
             BackupOrRestoreServers::Redis(servers) => servers.keys(control),
             BackupOrRestoreServers::Metadata(_) => Ok(0),
@@ -210,12 +212,12 @@ impl<'a> RestoreRequest<'a> {
 
     /// Resets the server limits that killed restores raised and never lowered again. The limits of
     /// `resumed`, the restore that this run continues, stay raised.
-    fn reset_limits(&self, control: &Control, resumed: Option<&Position>) {
+    fn reset_limits(&self, control: &TaskHandle, resumed: Option<&restore::RestoreCheckpoint>) {
         let BackupOrRestoreServers::Redis(servers) = &self.subject else {
             return;
         };
         let checkpoints = task_names::ALL
-            .map(|task| Record::checkpoint::<RestoreCheckpoint>(control.journal(), task));
+            .map(|task| TaskRecord::checkpoint::<RestoreCheckpoint>(control.journal(), task));
         let unfinished = checkpoints
             .into_iter()
             .flatten()
@@ -231,7 +233,7 @@ impl<'a> RestoreRequest<'a> {
 
     /// Runs the restore. It resumes from the saved checkpoint if that belongs to the same request
     /// as `fresh`, and otherwise starts from `fresh`.
-    pub fn run(&self, control: &Control, fresh: RestoreCheckpoint) -> Result<String, Problem> {
+    pub fn run(&self, control: &TaskHandle, fresh: RestoreCheckpoint) -> Result<String, Problem> {
         let saved = control
             .checkpoint::<RestoreCheckpoint>()
             .filter(|it| it.owner == fresh.owner && it.request == fresh.request);
@@ -268,7 +270,7 @@ impl<'a> RestoreRequest<'a> {
 
     fn restore_stored(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         state: &mut RestoreCheckpoint,
     ) -> Result<String, Problem> {
         let id = state.backup.as_deref().unwrap_or(self.backup);
@@ -276,8 +278,8 @@ impl<'a> RestoreRequest<'a> {
             check_latest_backup(&self.store)?;
         }
         let source = match self.files {
-            [] => Source::backup(&self.store, id, self.identities.clone())?,
-            files => Source::files(&self.store, files, self.identities.clone())?,
+            [] => RestoreSource::backup(&self.store, id, self.identities.clone())?,
+            files => RestoreSource::files(&self.store, files, self.identities.clone())?,
         };
         state.backup = source.manifest.as_ref().map(|manifest| manifest.id.clone());
         let summary = match &self.subject {
@@ -293,16 +295,16 @@ impl<'a> RestoreRequest<'a> {
 
     fn restore_moment(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         moment: &RecoveryTarget,
         tools: &TemporaryServerSetup,
-        target: &Servers,
+        target: &ServerEndpoints,
         state: &mut RestoreCheckpoint,
     ) -> Result<String, Problem> {
-        let mut recording = Recording::read(&self.store, self.identities.clone())?;
+        let mut recording = ContinuousBackup::read(&self.store, self.identities.clone())?;
         // A retry reuses the saved restore point instead of resolving `latest` again, because the
         // continuous backup also records the writes of the restore itself.
-        let pinned = state.point.as_deref().and_then(Point::parse);
+        let pinned = state.point.as_deref().and_then(LogPosition::parse);
         if let Some(point) = pinned.filter(|_| *moment == RecoveryTarget::Latest) {
             control.log(&format!(
                 "WARNING: an earlier attempt has begun to write the data of {}, so later writes are not restored",
@@ -331,7 +333,7 @@ impl<'a> RestoreRequest<'a> {
         let time = jiff::Timestamp::from_microsecond(point.microsecond()).ok();
         control.log(&format!("source: the recording, {}", taken(time)));
         state.point = Some(point.to_string());
-        if self.overwrite == Overwrite::Never
+        if self.overwrite == OverwritePolicy::Never
             && self.keys.is_none_or(<[_]>::is_empty)
             && state.position.is_none()
             && target.keys(control)? > 0
@@ -353,9 +355,9 @@ impl<'a> RestoreRequest<'a> {
 
     fn copy_live(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         live: &LiveSource,
-        target: &Servers,
+        target: &ServerEndpoints,
         state: &mut RestoreCheckpoint,
     ) -> Result<String, Problem> {
         let copy = LiveCopyAttempt::start(control, live, target)?;
@@ -365,7 +367,7 @@ impl<'a> RestoreRequest<'a> {
             .activity
             .as_ref()
             .and_then(|earlier| copy.activity.since(earlier))
-            && self.overwrite == Overwrite::Never
+            && self.overwrite == OverwritePolicy::Never
             && target.keys(control)? > 0
         {
             return Err(Problem::new(
@@ -388,15 +390,15 @@ impl<'a> RestoreRequest<'a> {
 
     fn restore_keys(
         &self,
-        control: &Control,
-        servers: &Servers,
-        source: &Source,
+        control: &TaskHandle,
+        servers: &ServerEndpoints,
+        source: &RestoreSource,
         state: &mut RestoreCheckpoint,
     ) -> Result<String, Problem> {
         let (resumed, advice, revoked) = (state.position.take(), OnceLock::new(), OnceLock::new());
         let began = state.began.map_or_else(OnceLock::new, OnceLock::from);
         let undo = || advice.get().cloned().or_else(|| state.undo.clone());
-        let save = |position: &Position| {
+        let save = |position: &restore::RestoreCheckpoint| {
             revoked
                 .get_or_init(|| self.revokes.map_or(Ok(()), receipt::revoke))
                 .clone()?;
@@ -415,7 +417,7 @@ impl<'a> RestoreRequest<'a> {
             }
             Ok(())
         };
-        let mut options = Options::default();
+        let mut options = RestoreOptions::default();
         options.skip_memory_check = self.skip_memory_check;
         options.is_retaken = self.live.is_some() || self.moment.is_some();
         options.keys = self.keys.unwrap_or_default();
@@ -443,7 +445,7 @@ impl<'a> RestoreRequest<'a> {
         } = report.restored;
         let what = match (options.keys, self.overwrite) {
             ([], _) => format!("{keys} keys and {functions} function libraries"),
-            (_, Overwrite::Never) => {
+            (_, OverwritePolicy::Never) => {
                 format!("{keys} matching keys, except any that already existed")
             }
             _ => format!("{keys} matching keys"),
@@ -466,15 +468,16 @@ impl<'a> RestoreRequest<'a> {
 pub fn check_latest_backup(store: &Store) -> Result<(), Problem> {
     // Ignore an unreadable recording, because the credentials may be limited to the release's
     // backup directory.
-    let timeline = Archive::beside(store).and_then(|archive| archive.timeline());
+    let timeline = RecordingDirectory::beside(store).and_then(|archive| archive.timeline());
     timeline
         .unwrap_or_default()
-        .check_latest_backup(&Catalog::read(store)?)
+        .check_latest_backup(&BackupCatalog::read(store)?)
 }
 
 /// Refuses to restore to `end` if the release was only partly restored at that time.
-fn require_no_restore_at(control: &Control, end: i64) -> Result<(), Problem> {
-    let last = Record::checkpoint::<RestoreCheckpoint>(control.journal(), task_names::ON_DEMAND);
+fn require_no_restore_at(control: &TaskHandle, end: i64) -> Result<(), Problem> {
+    let last =
+        TaskRecord::checkpoint::<RestoreCheckpoint>(control.journal(), task_names::ON_DEMAND);
     let Some(last) = last.filter(|it| it.was_writing_at(end)) else {
         return Ok(());
     };
@@ -495,9 +498,9 @@ fn require_no_restore_at(control: &Control, end: i64) -> Result<(), Problem> {
 }
 
 fn import(
-    control: &Control,
-    family: &dyn Metadata,
-    source: &Source,
+    control: &TaskHandle,
+    family: &dyn MetadataBackupProvider,
+    source: &RestoreSource,
     state: &RestoreCheckpoint,
 ) -> Result<String, Problem> {
     let manifest = source.manifest.as_ref();
@@ -525,7 +528,7 @@ mod tests {
     #[test]
     fn only_the_time_of_the_writes_shows_a_half_restored_release() {
         let unfinished = RestoreCheckpoint {
-            position: Some(Position::default()),
+            position: Some(restore::RestoreCheckpoint::default()),
             began: Some(10),
             ..RestoreCheckpoint::default()
         };

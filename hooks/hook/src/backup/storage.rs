@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use midships_backup::Result;
-use midships_backup::codec::Identities;
-use midships_backup::credentials::{Credentials, Role};
+use midships_backup::codec::DecryptionKeys;
+use midships_backup::credentials::{Credentials, WebIdentityRole};
 use midships_backup::s3::{Bucket, aws_endpoint};
 use midships_backup::store::Store;
 use midships_engine::step::Problem;
@@ -89,7 +89,7 @@ fn bucket(s3: &S3) -> Result<Bucket> {
             Path::new(CREDENTIALS),
             &format!("Secret {}", s3.secret_name),
         )?,
-        Authentication::WebIdentity => Credentials::WebIdentity(Role {
+        Authentication::WebIdentity => Credentials::WebIdentity(WebIdentityRole {
             arn: s3.role_arn.clone(),
             token_file: Path::new(CREDENTIALS).join("token"),
             endpoint: endpoint("sts", &[&s3.sts_endpoint, &s3.endpoint]),
@@ -109,10 +109,10 @@ fn bucket(s3: &S3) -> Result<Bucket> {
 }
 
 /// The private keys in the named Secret; none if the name is empty.
-pub fn mounted_identities(secret: &str) -> Result<Identities> {
+pub fn mounted_identities(secret: &str) -> Result<DecryptionKeys> {
     secret_key(secret, IDENTITY)?.map_or_else(
-        || Ok(Identities::default()),
-        |text| Identities::parse(&text, &format!("Secret {secret}")),
+        || Ok(DecryptionKeys::default()),
+        |text| DecryptionKeys::parse(&text, &format!("Secret {secret}")),
     )
 }
 
@@ -159,10 +159,10 @@ pub fn local(place: &StoreArguments, checksums: Option<bool>) -> Result<Store> {
 }
 
 /// The private keys in the file that `--identity` names.
-pub fn local_identities(file: Option<&Path>) -> Result<Identities> {
+pub fn local_identities(file: Option<&Path>) -> Result<DecryptionKeys> {
     file.map_or_else(
-        || Ok(Identities::default()),
-        |file| Identities::parse(&read(file)?, &file.to_string_lossy()),
+        || Ok(DecryptionKeys::default()),
+        |file| DecryptionKeys::parse(&read(file)?, &file.to_string_lossy()),
     )
 }
 

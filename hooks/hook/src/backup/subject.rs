@@ -1,12 +1,12 @@
 //! The interface through which `backup create` and `backup restore` reach a family's servers.
 
-use midships_backup::metadata::Metadata;
-use midships_backup_redis::Servers;
+use midships_backup::metadata::MetadataBackupProvider;
+use midships_backup_redis::ServerEndpoints;
 
 /// The servers that are backed up or restored.
 pub enum BackupOrRestoreServers {
     /// Redis servers, whose backup has all keys and functions.
-    Redis(Servers),
+    Redis(ServerEndpoints),
     /// Message brokers, whose backup has definitions such as queues or topics, but no messages.
-    Metadata(Box<dyn Metadata>),
+    Metadata(Box<dyn MetadataBackupProvider>),
 }

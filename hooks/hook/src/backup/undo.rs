@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use midships_client_kubernetes::job::manual::JobPodState;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use midships_model::backup::Backup;
 use midships_model::backup::location::StoreType;
 
@@ -19,7 +19,7 @@ const START_TIMEOUT: Duration = Duration::from_mins(3);
 /// target has no backup destination. `keys` are the key patterns of a `backup restore` command, or
 /// `None` if the `redis-restore` chart runs the restore.
 pub fn back_up(
-    control: &Control,
+    control: &TaskHandle,
     target: &ReleaseHandle,
     keys: Option<&[String]>,
 ) -> Result<Option<String>, Problem> {
@@ -67,7 +67,7 @@ fn advice(target: &ReleaseHandle, backup: &Backup, id: &str) -> String {
 }
 
 /// Runs the target's backup Job, and returns the ID of the new backup.
-fn run_job(control: &Control, target: &ReleaseHandle) -> Result<String, Problem> {
+fn run_job(control: &TaskHandle, target: &ReleaseHandle) -> Result<String, Problem> {
     let (cron_job, own) = (
         format!("{}-backup", target.full_name),
         job_name().unwrap_or_default(),

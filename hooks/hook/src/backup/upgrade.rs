@@ -1,6 +1,6 @@
 //! Keeps the `restore` section from locking clients out when an upgrade turns it on or off.
 
-use midships_engine::task::Task;
+use midships_engine::task::TaskOptions;
 use midships_model::backup::Restore;
 
 use super::gate;
@@ -11,7 +11,7 @@ use crate::input::arguments::SecretMounts;
 use crate::input::desired::DesiredFile;
 use crate::output::failure::Failure;
 
-const TASK: Task = Task {
+const TASK: TaskOptions = TaskOptions {
     name: "abandon_restore",
     yields: false,
     log: note,

@@ -2,7 +2,7 @@
 //! between them. `backup list` prints them, and `backup drill` checks them.
 
 use midships_answers::{Column, table};
-use midships_backup::continuous::{Archive, Chain, Timeline, now, shown};
+use midships_backup::continuous::{LogChain, RecordingDirectory, RecordingTimeline, now, shown};
 use midships_backup::store::Store;
 use midships_engine::step::Problem;
 use serde_json::{Value, json};
@@ -21,7 +21,7 @@ const MAX_AGE: i64 = 10 * 60 * 1_000_000;
 /// Fails `backup drill` if the continuous backup ended too long ago to protect the release. A
 /// release that became a standby passes, because its recording ends on purpose.
 pub fn require_recent(release: &Store) -> Result<(), Problem> {
-    let timeline = Archive::beside(release)?.timeline()?;
+    let timeline = RecordingDirectory::beside(release)?.timeline()?;
     match timeline.windows().next_back() {
         Some((chain, (_, end))) if now() - end > MAX_AGE && !chain.head.site().is_standby => {
             Err(Problem::new(
@@ -38,12 +38,12 @@ pub fn require_recent(release: &Store) -> Result<(), Problem> {
 }
 
 /// The periods of a recovery window in which the recorder lagged behind the servers.
-fn inexact(chain: &Chain, start: i64) -> impl Iterator<Item = &(i64, i64)> {
+fn inexact(chain: &LogChain, start: i64) -> impl Iterator<Item = &(i64, i64)> {
     chain.head.late.iter().filter(move |(_, to)| *to > start)
 }
 
 /// The number of RocketMQ broker groups.
-fn groups(chain: &Chain) -> usize {
+fn groups(chain: &LogChain) -> usize {
     chain
         .head
         .logs()
@@ -54,7 +54,7 @@ fn groups(chain: &Chain) -> usize {
 
 /// Formats the recovery windows and the gaps between them as a table, newest first. Returns `None`
 /// if nothing was recorded.
-pub fn text(timeline: &Timeline) -> Option<String> {
+pub fn text(timeline: &RecordingTimeline) -> Option<String> {
     let mut rows = Vec::new();
     for (chain, (from, to)) in timeline.windows() {
         let late = match inexact(chain, from).count() {
@@ -92,11 +92,11 @@ pub fn text(timeline: &Timeline) -> Option<String> {
 
 /// Adds the recovery `windows` and their `gaps` to a JSON document, newest first, if anything was
 /// recorded.
-pub fn add_to(document: &mut Value, timeline: &Timeline) {
+pub fn add_to(document: &mut Value, timeline: &RecordingTimeline) {
     if timeline.chains.is_empty() {
         return;
     }
-    let window = |(chain, (from, to)): (&Chain, (i64, i64))| {
+    let window = |(chain, (from, to)): (&LogChain, (i64, i64))| {
         let inexact: Vec<_> = inexact(chain, from)
             .map(|(from, to)| json!({"from": shown(*from), "to": shown(*to)}))
             .collect();

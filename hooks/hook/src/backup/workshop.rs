@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use midships_backup_redis::continuous::replay::{ReplayEnvironment, ReplayOptions};
-use midships_backup_redis::drill::Release;
+use midships_backup_redis::drill::RestoreDrillTarget;
 use midships_backup_redis::sandbox;
 use midships_engine::step::Problem;
 use tokio::signal::unix::{SignalKind, signal};
@@ -89,7 +89,7 @@ impl TemporaryServerSetup {
         let release = self
             .release
             .as_ref()
-            .map(|(configuration, shards)| Release::new(configuration, *shards));
+            .map(|(configuration, shards)| RestoreDrillTarget::new(configuration, *shards));
         ReplayEnvironment {
             program: &self.program,
             scratch: &self.scratch,

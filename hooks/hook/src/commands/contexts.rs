@@ -4,7 +4,7 @@ use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
 
 use midships_answers::{Column, Problem, table};
-use midships_client_kubernetes::Selection;
+use midships_client_kubernetes::ContextSelection;
 use serde::Serialize;
 
 use crate::input::arguments::OutputFormat;
@@ -24,7 +24,7 @@ pub fn select(named: &[String], all: bool) -> Result<Option<Vec<String>>, String
     if !all && named.len() <= 1 && !named.iter().any(|name| name.contains(',')) {
         return Ok(None);
     }
-    let known = Selection::current().contexts()?;
+    let known = ContextSelection::current().contexts()?;
     let mut selected = if all { known.clone() } else { Vec::new() };
     for name in named {
         if known.contains(name) {

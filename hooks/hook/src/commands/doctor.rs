@@ -9,7 +9,7 @@ use futures::{StreamExt, stream};
 use midships_actions::probe;
 use midships_answers::{Column, Problem, QueryResult, table, with_problems};
 use midships_client_kubernetes::Client;
-use midships_model::desired::Desired;
+use midships_model::desired::DesiredRelease;
 use midships_model::redis::replication::Role;
 use midships_questions_releases::doctor::sites::{self, ClusterSites, Group, Site};
 use midships_questions_releases::doctor::{Diagnosis, Severity, examine, examine_probed};
@@ -203,7 +203,7 @@ pub fn doctor(
 }
 
 /// Runs the `helm test` check, and returns its output if it fails.
-async fn probe_failures(client: &Client, desired: &Desired<Value>) -> Vec<String> {
+async fn probe_failures(client: &Client, desired: &DesiredRelease<Value>) -> Vec<String> {
     match Box::pin(probe::run(client, &desired.full_name, &desired.chart)).await {
         Ok(probe) if probe.has_passed => {
             for line in &probe.lines {

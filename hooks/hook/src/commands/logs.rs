@@ -12,7 +12,7 @@ use midships_questions_releases::details::pods_of;
 use midships_questions_releases::logs::files::Directory;
 use midships_questions_releases::logs::saved::SavedLogs;
 use midships_questions_releases::logs::{Redactor, secrets};
-use midships_questions_releases::{Refusal, ReleaseRef};
+use midships_questions_releases::{ReleaseRef, UserFacingError};
 
 use crate::input::arguments::ReleaseArguments;
 use crate::kubernetes::lookup::{UserKubernetesClient, with_release};
@@ -83,7 +83,7 @@ pub fn logs(arguments: &LogsArguments) -> Exit {
 }
 
 /// The errors of the logs that could not be read, or a refusal if none could be.
-type ReadErrors = Result<Vec<String>, Refusal>;
+type ReadErrors = Result<Vec<String>, UserFacingError>;
 
 impl LogsArguments {
     fn selects_pod(&self, place: &ReleaseRef, pod: &str) -> bool {
@@ -100,7 +100,7 @@ impl LogsArguments {
         &self,
         api: &UserKubernetesClient,
         place: &ReleaseRef,
-    ) -> Result<Vec<Pod>, Refusal> {
+    ) -> Result<Vec<Pod>, UserFacingError> {
         let pods = pods_of(api, place).await?;
         let Some(name) = &self.pod else {
             return Ok(pods);
@@ -112,7 +112,7 @@ impl LogsArguments {
             return Ok(vec![pod.clone()]);
         }
         let names: Vec<_> = pods.iter().map(pod_name).collect();
-        Err(Refusal::absent(format!(
+        Err(UserFacingError::absent(format!(
             "release {} has no pod {name}; use --saved for a deleted pod, or one of: {}",
             self.named.release,
             names.join(", ")
@@ -131,7 +131,7 @@ impl LogsArguments {
             } else {
                 "started"
             };
-            return Err(Refusal::absent(match &self.container {
+            return Err(UserFacingError::absent(match &self.container {
                 Some(name) => {
                     format!("no container named {name} has {verb}; omit --container to print all")
                 }
@@ -180,7 +180,7 @@ impl LogsArguments {
             return Ok(Vec::new());
         };
         if logs.is_empty() {
-            return Err(Refusal::absent(format!(
+            return Err(UserFacingError::absent(format!(
                 "no matching saved log of pod {pod}; list them with `kubectl midships logs {} --saved`",
                 self.named.release
             )));
@@ -242,7 +242,9 @@ impl LogsArguments {
     ) -> ReadErrors {
         let pods = self.pods(api, place).await?;
         let directory = pods.first().and_then(Directory::of).ok_or_else(|| {
-            Refusal::absent("this pod writes no log files; omit --file to print its container logs")
+            UserFacingError::absent(
+                "this pod writes no log files; omit --file to print its container logs",
+            )
         })?;
         let redactor = redactor(api, place).await;
         let mut pieces = directory.read(api, name, self.tail, redactor).await?;

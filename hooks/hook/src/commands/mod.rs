@@ -29,8 +29,8 @@ use std::path::{Path, PathBuf};
 use clap::{
     Arg, ArgAction, ArgMatches, Command, CommandFactory, FromArgMatches, Parser, Subcommand,
 };
-use midships_client_kubernetes::Selection;
-use midships_engine::remedy::{Deployer, Deployment};
+use midships_client_kubernetes::ContextSelection;
+use midships_engine::remedy::{DeploymentTool, RemedyContext};
 
 use crate::input::arguments::{JobInput, ON_TERMINAL, Phase, RequestedAction};
 use crate::input::desired::is_offline;
@@ -189,7 +189,7 @@ pub fn dispatch() -> Result<Exit, clap::Error> {
         return Ok(names.map_or(Exit::Failed, |_| Exit::Done));
     }
     let matches = command_line().try_get_matches()?;
-    let mut selection = Selection::default();
+    let mut selection = ContextSelection::default();
     let contexts: Vec<String> = matches
         .get_many("context")
         .into_iter()
@@ -209,7 +209,7 @@ pub fn dispatch() -> Result<Exit, clap::Error> {
     selection.trusts_pod_ips = matches.get_flag("trust_pod_ips");
     selection.make_current();
     if is_offline() {
-        Deployment::by(Deployer::ArgoCd).make_current();
+        RemedyContext::by(DeploymentTool::ArgoCd).make_current();
     }
     let is_terminal = std::io::stdout().is_terminal() || std::env::var_os(ON_TERMINAL).is_some();
     if is_terminal && prints_text(&matches) {

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use clap::Command;
 use k8s_openapi::api::core::v1::Namespace;
-use midships_client_kubernetes::{Client, Selection};
+use midships_client_kubernetes::{Client, ContextSelection};
 use midships_model::model::release_reference;
 use midships_questions_releases::releases;
 
@@ -30,7 +30,7 @@ pub(super) struct WantedNames {
     /// The start of the name of a release's chart.
     pub product: &'static str,
     pub namespace: Option<String>,
-    pub selection: Selection,
+    pub selection: ContextSelection,
 }
 
 impl WantedNames {
@@ -57,7 +57,7 @@ impl WantedNames {
             it.get_id() == "release" || it.get_value_names().is_some_and(|all| all == ["RELEASE"])
         });
         let release = releases.find_map(|it| typed(it.get_id().as_str()));
-        let mut selection = Selection::default();
+        let mut selection = ContextSelection::default();
         selection.context = value("context").map(str::to_owned);
         selection.kubeconfig = value("kubeconfig").map(|path| {
             let home = path.strip_prefix("~/").zip(std::env::var_os("HOME"));

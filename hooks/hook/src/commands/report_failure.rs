@@ -3,7 +3,7 @@
 //! For a Job, the Application's status shows only the exit code. For a pod, it shows the termination message.
 
 use k8s_openapi::api::core::v1::{Event, Pod};
-use midships_operations_guards::objects::Object;
+use midships_operations_guards::objects::ObjectMetadataAccess;
 
 use crate::kubernetes::connection::with_client;
 use crate::output::clock::Clock;

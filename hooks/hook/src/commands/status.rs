@@ -2,11 +2,11 @@
 
 use clap::Args;
 use midships_actions::ACTION_JOURNAL;
-use midships_client_kubernetes::{Store, degradation};
+use midships_client_kubernetes::{JournalAndLeaseStore, degradation};
 use midships_engine::journal;
 use midships_engine::world::LeaseRecord;
 use midships_questions_releases::ReleaseRef;
-use midships_questions_releases::doctor::{Depth, examine_to};
+use midships_questions_releases::doctor::{DiagnosisDepth, examine_to};
 
 use crate::kubernetes::connection::run_command;
 use crate::kubernetes::lookup::{
@@ -66,7 +66,7 @@ async fn describe(
             COPIES_JOURNAL,
             ACTION_JOURNAL,
         ] {
-            let stored = Store::new(client.clone(), full_name)
+            let stored = JournalAndLeaseStore::new(client.clone(), full_name)
                 .section(section)
                 .read_journal()
                 .await
@@ -97,7 +97,7 @@ async fn describe(
         let diagnosis = Box::pin(examine_to(
             &UserKubernetesClient::of(client.clone()),
             &place,
-            Depth::Objects,
+            DiagnosisDepth::Objects,
         ))
         .await
         .unwrap_or_default();

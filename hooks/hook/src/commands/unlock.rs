@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use clap::Args;
-use midships_client_kubernetes::{Client, Error, Revision, Store, TIMEOUT};
+use midships_client_kubernetes::{Client, Error, JournalAndLeaseStore, Revision, TIMEOUT};
 use midships_engine::remedy::Remedy::{Rollback, Upgrade};
 use midships_engine::step::{Moment, Problem};
 use midships_engine::world::{LeaseRecord, StoreFault};
@@ -130,7 +130,7 @@ async fn take_all(
     found: &[String],
     revision: &Revision,
     clock: Clock,
-    held: &mut Vec<(Store, String)>,
+    held: &mut Vec<(JournalAndLeaseStore, String)>,
 ) -> Result<Moment, UnlockError> {
     if found.is_empty() && revision.status != "pending-install" {
         return Err(refused(
@@ -145,7 +145,7 @@ async fn take_all(
     // The first lease expires first, so keep the time from just before it was taken.
     let mut since = None;
     for full_name in found {
-        let mut store = Store::new(client.clone(), full_name);
+        let mut store = JournalAndLeaseStore::new(client.clone(), full_name);
         let taken = take(&mut store, full_name, &identity, clock).await?;
         since = since.or(Some(taken));
         held.push((store, identity.clone()));
@@ -210,7 +210,7 @@ async fn refuse_while_a_job_runs(client: &Client, found: &[String]) -> Result<()
 
 /// Takes the lease of one cluster unless its holder still renews it. Returns when it was taken.
 async fn take(
-    store: &mut Store,
+    store: &mut JournalAndLeaseStore,
     full_name: &str,
     identity: &str,
     clock: Clock,

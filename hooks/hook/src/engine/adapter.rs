@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::Pod;
 use midships_actions::deleted_files;
 use midships_client_kubernetes::{self as kubernetes, Client};
 use midships_engine::runner::PlanningTime;
-use midships_engine::step::{Operation, Problem, Unanswered};
+use midships_engine::step::{Operation, Problem, RequestFailure};
 use midships_engine::world::CommandFault;
 
 /// Executes the queries and commands of a family's steps. Every command ends within
@@ -26,7 +26,7 @@ pub trait Adapter {
         &self,
         kubernetes: &Client,
         query: &Self::Query,
-    ) -> impl Future<Output = Result<Self::Answer, Unanswered>>;
+    ) -> impl Future<Output = Result<Self::Answer, RequestFailure>>;
 
     /// Performs one command once.
     fn perform(
@@ -116,8 +116,8 @@ pub trait ServerCallError {
     fn may_have_taken_effect(&self) -> bool;
 
     /// Converts the error to the failure of a query.
-    fn unanswered(&self, address: &str) -> Unanswered {
-        Unanswered {
+    fn unanswered(&self, address: &str) -> RequestFailure {
+        RequestFailure {
             object: address.to_owned(),
             why: self.after_address(address),
         }
@@ -173,7 +173,7 @@ impl Adapter for NoOpAdapter {
     type Answer = Infallible;
     type Command = Infallible;
 
-    async fn ask(&self, _: &Client, query: &Infallible) -> Result<Infallible, Unanswered> {
+    async fn ask(&self, _: &Client, query: &Infallible) -> Result<Infallible, RequestFailure> {
         match *query {}
     }
 

@@ -5,7 +5,7 @@ use midships_engine::repair::{self, HealingOutcome};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_engine::step::{PlanningOutcome, Step};
-use midships_engine::world::{Interrupted, Priority, World};
+use midships_engine::world::{Interrupted, LeasePriority, RunnerIo};
 
 use super::adapter::{Adapter, Operations, PhaseOperations};
 use super::log_filter;
@@ -164,7 +164,7 @@ impl<'a> PhaseExecution<'a> {
         F: Adapter<Query = S::Query, Answer = S::Answer, Command = S::Command>,
     {
         let lease = world.read_lease();
-        if lease.is_ok_and(|lease| world.priority(&lease) == Priority::Yield) {
+        if lease.is_ok_and(|lease| world.priority(&lease) == LeasePriority::Yield) {
             self.log(
                 "self-healing skipped: an install, upgrade, rollback or action is in progress",
             );
@@ -192,7 +192,7 @@ fn validate_only<W, S>(
 ) -> Result<Option<Outcome>, Interrupted>
 where
     S: Step,
-    W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    W: RunnerIo<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
     for operation in operations {
         match runner::plan_only(world, operation.as_ref())?.planning {

@@ -3,7 +3,7 @@
 //! Helm 4 prints a failed hook's whole log as one escaped line, so the charts ask for a brief log:
 //! no lines for operations with nothing to do, and growing intervals while a wait does not change.
 
-use midships_engine::report::{Outcome, Report};
+use midships_engine::report::{Outcome, ProgressMessage};
 use midships_engine::step::Moment;
 
 /// Set to `brief` for the brief log.
@@ -18,11 +18,13 @@ pub fn is_brief() -> bool {
 }
 
 /// Describes the wait in a report, without the elapsed time. Returns `None` for other reports.
-pub fn wait_of(report: &Report) -> Option<String> {
+pub fn wait_of(report: &ProgressMessage) -> Option<String> {
     match report {
-        Report::LeaseHeld { holder, .. } => Some(holder.clone()),
-        Report::SurveyWaiting { why, .. } | Report::StepFault { why, .. } => Some(why.clone()),
-        Report::StepWaiting { why, progress, .. } => {
+        ProgressMessage::LeaseHeld { holder, .. } => Some(holder.clone()),
+        ProgressMessage::SurveyWaiting { why, .. } | ProgressMessage::StepFault { why, .. } => {
+            Some(why.clone())
+        }
+        ProgressMessage::StepWaiting { why, progress, .. } => {
             let counted = progress
                 .as_ref()
                 .filter(|progress| progress.unit != "seconds");
@@ -52,23 +54,23 @@ impl LogFilter {
     }
 
     /// Whether to log this report.
-    pub fn admits(&mut self, report: &Report, now: Moment) -> bool {
+    pub fn admits(&mut self, report: &ProgressMessage, now: Moment) -> bool {
         let is_of_step = matches!(
             report,
-            Report::StepWaiting { .. } | Report::StepFault { .. }
+            ProgressMessage::StepWaiting { .. } | ProgressMessage::StepFault { .. }
         );
         if let Some(wait) = wait_of(report) {
             return (is_of_step && !self.is_brief) || self.admits_wait(wait, now);
         }
         !self.is_brief
             || match report {
-                Report::SurveyStarted { .. }
-                | Report::NothingToDo { .. }
-                | Report::StepStarted(_) => false,
-                Report::StepActing { attempt, .. } => attempt.is_power_of_two(),
+                ProgressMessage::SurveyStarted { .. }
+                | ProgressMessage::NothingToDo { .. }
+                | ProgressMessage::StepStarted(_) => false,
+                ProgressMessage::StepActing { attempt, .. } => attempt.is_power_of_two(),
                 // Omit failed outcomes here, because the summary at the end of the log reports
                 // them.
-                Report::Ended { outcome, .. } => matches!(
+                ProgressMessage::Ended { outcome, .. } => matches!(
                     outcome,
                     Outcome::Done { changed: true } | Outcome::Superseded
                 ),
@@ -97,7 +99,7 @@ mod tests {
     fn logged(is_brief: bool, seconds: u64, why: impl Fn(u64) -> &'static str) -> Vec<u64> {
         let mut filter = LogFilter::new(is_brief);
         let admitted = (0..seconds).filter(|&seconds| {
-            let report = Report::SurveyWaiting {
+            let report = ProgressMessage::SurveyWaiting {
                 why: why(seconds).to_owned(),
                 seconds,
                 limit: 900,
@@ -125,7 +127,7 @@ mod tests {
 
     #[test]
     fn the_brief_log_omits_operations_with_nothing_to_do() {
-        let report = Report::NothingToDo {
+        let report = ProgressMessage::NothingToDo {
             why: "healthy".to_owned(),
         };
         assert!(!LogFilter::new(true).admits(&report, 0));

@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use jiff::Timestamp;
 use midships_client_kubernetes::logs::ContainerLog;
-use midships_client_kubernetes::{Client, Error, inventory::Change};
+use midships_client_kubernetes::{Client, Error, inventory::WorkloadChange};
 use midships_questions_releases::ReleaseRef;
 use midships_questions_releases::logs::Redactor;
 use midships_questions_releases::logs::saved::SavedLogs;
@@ -31,10 +31,10 @@ const LINES: u32 = 1_000;
 const BYTES: u32 = 1 << 20;
 
 /// The pods that a change evicts or deletes.
-pub fn pods_removed_by(change: &Change) -> PodRemoval {
+pub fn pods_removed_by(change: &WorkloadChange) -> PodRemoval {
     match change {
-        Change::Evict(pod) => PodRemoval::Evicted(pod.name.clone()),
-        Change::DeleteSet(set) => PodRemoval::Deleted(
+        WorkloadChange::Evict(pod) => PodRemoval::Evicted(pod.name.clone()),
+        WorkloadChange::DeleteSet(set) => PodRemoval::Deleted(
             (0..set.replicas)
                 .map(|ordinal| format!("{}-{ordinal}", set.name))
                 .collect(),

@@ -8,13 +8,13 @@ use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use midships_actions::successors;
 use midships_client_kubernetes::fields::{condition, has_condition, main_container};
-use midships_client_kubernetes::inventory::{self, CREATED_TOGETHER, Change};
+use midships_client_kubernetes::inventory::{self, CREATED_TOGETHER, WorkloadChange};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_client_kubernetes::{Client, Error, nodes};
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::CommandFault;
-use midships_operations_guards::objects::Object;
-use midships_operations_members::{Command, Group, Member, ServerInstruction};
+use midships_operations_guards::objects::ObjectMetadataAccess;
+use midships_operations_members::{Command, GroupMember, ReplicationGroup, ServerInstruction};
 
 use super::adapter::{Adapter, PodRemoval, evict};
 use crate::output::log::format_problem;
@@ -22,11 +22,14 @@ use crate::output::log::format_problem;
 /// A family's queries and commands for switchover and rebuild.
 pub trait ReplicaGroupClient {
     /// The release's groups, with only the names of their pods.
-    fn groups(&self) -> Vec<Group>;
+    fn groups(&self) -> Vec<ReplicationGroup>;
 
     /// Fills in the state that the servers of a group report. A server that does not respond stays
     /// unknown.
-    fn observe<'a>(&'a self, group: &'a mut Group) -> LocalBoxFuture<'a, Result<(), Unanswered>>;
+    fn observe<'a>(
+        &'a self,
+        group: &'a mut ReplicationGroup,
+    ) -> LocalBoxFuture<'a, Result<(), RequestFailure>>;
 
     /// Compares the data in a pod's group, if [`Self::observe`] cannot determine whether it has
     /// diverged. This may take minutes.
@@ -61,7 +64,7 @@ pub trait ReplicaGroupClient {
 
 /// Returns the fault for an order that was not executed.
 pub fn declined(pod: &str, why: impl std::fmt::Display) -> CommandFault {
-    CommandFault::Declined(Unanswered {
+    CommandFault::Declined(RequestFailure {
         object: format!("pod {pod}"),
         why: format!("{why}"),
     })
@@ -89,12 +92,12 @@ pub struct SwitchoverAndRebuildAdapter {
 pub type InSyncRecord = BTreeMap<String, Moment>;
 
 /// The time since which a server has provably lost no data in a restart.
-pub fn unbroken_since(member: &Member) -> Option<Moment> {
+pub fn unbroken_since(member: &GroupMember) -> Option<Moment> {
     member.intact_since.or(member.ready_since)
 }
 
 /// Whether a member has kept all its data since its group was seen in sync.
-pub fn was_seen(in_sync: &InSyncRecord, member: &Member) -> bool {
+pub fn was_seen(in_sync: &InSyncRecord, member: &GroupMember) -> bool {
     unbroken_since(member).is_some_and(|start| in_sync.get(&member.pod) == Some(&start))
 }
 
@@ -103,8 +106,8 @@ fn moment(time: Option<&Time>) -> Option<Moment> {
 }
 
 /// Fills in a member from its pod. `member.volume_created` must already be set.
-fn describe_pod(member: &mut Member, pod: &Pod) {
-    let history = inventory::Member::from(pod.clone());
+fn describe_pod(member: &mut GroupMember, pod: &Pod) {
+    let history = inventory::ObservedPod::from(pod.clone());
     let is_first_pod = history.created <= member.volume_created + CREATED_TOGETHER;
     member.uid = (!pod.is_terminating()).then(|| pod.uid().to_owned());
     member.is_ready = member.uid.is_some() && has_condition(pod, "Ready");
@@ -139,7 +142,7 @@ impl SwitchoverAndRebuildAdapter {
     pub async fn read_objects(
         client: &Client,
         cluster: &str,
-        groups: &mut [Group],
+        groups: &mut [ReplicationGroup],
     ) -> Result<(), Error> {
         let selector = format!("{CLUSTER_LABEL}={cluster}");
         let names: Vec<_> = groups
@@ -170,16 +173,20 @@ impl SwitchoverAndRebuildAdapter {
 
 impl Adapter for SwitchoverAndRebuildAdapter {
     type Query = String;
-    type Answer = Group;
+    type Answer = ReplicationGroup;
     type Command = Command;
 
-    async fn ask(&self, client: &Client, name: &String) -> Result<Group, Unanswered> {
+    async fn ask(
+        &self,
+        client: &Client,
+        name: &String,
+    ) -> Result<ReplicationGroup, RequestFailure> {
         let group = self
             .servers
             .groups()
             .into_iter()
             .find(|group| group.name == *name);
-        let mut group = group.ok_or_else(|| Unanswered {
+        let mut group = group.ok_or_else(|| RequestFailure {
             object: name.clone(),
             why: "is not in the values".to_owned(),
         })?;
@@ -232,7 +239,11 @@ impl Adapter for SwitchoverAndRebuildAdapter {
     async fn perform(&self, client: &Client, command: &Command) -> Result<(), CommandFault> {
         match command {
             Command::Server(pod, order) => self.servers.order(pod, *order).await,
-            Command::DeleteClaim(claim) => client.change(&Change::DeleteClaim(claim.clone())).await,
+            Command::DeleteClaim(claim) => {
+                client
+                    .change(&WorkloadChange::DeleteClaim(claim.clone()))
+                    .await
+            }
             Command::Evict(pod, uid) => evict(client, pod, uid).await,
         }
     }
@@ -247,9 +258,9 @@ mod tests {
     const VOLUME_CREATED: &str = "2026-01-01T00:00:00Z";
     const LATER: &str = "2026-01-02T00:00:00Z";
 
-    fn described(created: &str, status: &Value) -> Member {
+    fn described(created: &str, status: &Value) -> GroupMember {
         let pod = json!({"metadata": {"uid": "a", "creationTimestamp": created}, "spec": {"containers": [{"name": "server"}]}, "status": status});
-        let mut member = Member::default();
+        let mut member = GroupMember::default();
         member.volume_created = moment(Some(&Time(VOLUME_CREATED.parse().unwrap()))).unwrap();
         describe_pod(&mut member, &serde_json::from_value(pod).unwrap());
         member

@@ -2,7 +2,7 @@
 
 use midships_engine::runner;
 use midships_engine::step::{Operation, PlanningOutcome, Step};
-use midships_engine::world::{Interrupted, World};
+use midships_engine::world::{Interrupted, RunnerIo};
 
 use super::adapter::Adapter;
 use super::world::RealWorld;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use midships_client_kubernetes::diagnosis::Finding;
-use midships_client_kubernetes::{Reason, Store};
-use midships_engine::report::{Outcome, Report};
+use midships_client_kubernetes::diagnosis::PodStartProblem;
+use midships_client_kubernetes::{JournalAndLeaseStore, Reason};
+use midships_engine::report::{Outcome, ProgressMessage};
 use midships_engine::step::{Moment, Problem};
 
 use super::log_filter::{self, LogFilter};
@@ -31,7 +31,7 @@ pub struct ProgressReporter {
     /// too.
     announced: bool,
     next_diagnosis: Option<Moment>,
-    findings: Vec<Finding>,
+    findings: Vec<PodStartProblem>,
     /// The objects and reasons that already have an Event.
     published: BTreeSet<(String, String)>,
     stall: Option<StallDetector>,
@@ -65,22 +65,29 @@ impl ProgressReporter {
     }
 
     /// The result of the last diagnosis.
-    pub fn findings(&self) -> &[Finding] {
+    pub fn findings(&self) -> &[PodStartProblem] {
         &self.findings
     }
 
     /// Logs a report and creates its Event, if it has one.
-    pub async fn report(&mut self, store: &Store, report: &Report, now: Moment) {
+    pub async fn report(
+        &mut self,
+        store: &JournalAndLeaseStore,
+        report: &ProgressMessage,
+        now: Moment,
+    ) {
         let is_wait = log_filter::wait_of(report).is_some();
         let is_failure =
-            matches!(report, Report::Ended { outcome, .. } if outcome.problem().is_some());
+            matches!(report, ProgressMessage::Ended { outcome, .. } if outcome.problem().is_some());
         if is_failure
             || (is_wait && now >= *self.next_diagnosis.get_or_insert(now + DIAGNOSIS_INTERVAL))
         {
             self.diagnose(store, now).await;
         } else if matches!(
             report,
-            Report::StepDone { .. } | Report::PlanMade { .. } | Report::Ended { .. }
+            ProgressMessage::StepDone { .. }
+                | ProgressMessage::PlanMade { .. }
+                | ProgressMessage::Ended { .. }
         ) {
             self.next_diagnosis = None;
             self.findings.clear();
@@ -104,7 +111,7 @@ impl ProgressReporter {
     }
 
     /// Refreshes the findings, and logs and publishes the new ones.
-    async fn diagnose(&mut self, store: &Store, now: Moment) {
+    async fn diagnose(&mut self, store: &JournalAndLeaseStore, now: Moment) {
         let Some(cluster) = &self.cluster else {
             return;
         };
@@ -145,7 +152,13 @@ impl ProgressReporter {
     }
 
     /// Creates an Event. A failure is only logged.
-    pub async fn event(&self, store: &Store, reason: Reason, text: &str, now: Moment) {
+    pub async fn event(
+        &self,
+        store: &JournalAndLeaseStore,
+        reason: Reason,
+        text: &str,
+        now: Moment,
+    ) {
         if let Err(error) = store.create_event(reason, text, &self.identity).await {
             log::line(now, &format!("warning: cannot create an Event: {error}"));
         }
@@ -154,10 +167,12 @@ impl ProgressReporter {
 
 /// The reason of the Event for a report. Only starts, outcomes and refusals get an Event, and a run
 /// with nothing to do gets none.
-fn reason(report: &Report, announced: bool) -> Option<Reason> {
+fn reason(report: &ProgressMessage, announced: bool) -> Option<Reason> {
     match report {
-        Report::PlanMade { .. } | Report::Resumed { .. } => Some(Reason::OperationStarted),
-        Report::Ended { outcome, .. } => match outcome {
+        ProgressMessage::PlanMade { .. } | ProgressMessage::Resumed { .. } => {
+            Some(Reason::OperationStarted)
+        }
+        ProgressMessage::Ended { outcome, .. } => match outcome {
             Outcome::Done { changed } => (*changed || announced).then_some(Reason::OperationDone),
             Outcome::Refused(_) => Some(Reason::OperationRefused),
             Outcome::Stuck(_) => Some(Reason::OperationStuck),
@@ -174,7 +189,7 @@ mod tests {
 
     #[test]
     fn starts_outcomes_and_refusals_are_worth_an_event() {
-        let ended = |outcome| Report::Ended {
+        let ended = |outcome| ProgressMessage::Ended {
             operation: "o".to_owned(),
             outcome,
             seconds: 1,
@@ -195,8 +210,11 @@ mod tests {
             reason(&ended(Outcome::Superseded), false),
             Some(Reason::OperationSuperseded)
         );
-        assert_eq!(reason(&Report::LeaseTaken { epoch: 1 }, false), None);
-        let made = Report::PlanMade {
+        assert_eq!(
+            reason(&ProgressMessage::LeaseTaken { epoch: 1 }, false),
+            None
+        );
+        let made = ProgressMessage::PlanMade {
             operation: "o".to_owned(),
             steps: Vec::new(),
         };

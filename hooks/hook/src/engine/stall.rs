@@ -4,10 +4,10 @@
 
 use k8s_openapi::api::core::v1::Pod;
 use midships_client_kubernetes::Client;
-use midships_client_kubernetes::diagnosis::Finding;
+use midships_client_kubernetes::diagnosis::PodStartProblem;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_engine::step::{Moment, Problem};
-use midships_operations_guards::objects::{Object, REVISION, is_scaling_up};
+use midships_operations_guards::objects::{ObjectMetadataAccess, REVISION, is_scaling_up};
 
 /// How long a server may be unable to start. It allows for several container restarts or image
 /// pulls.
@@ -23,7 +23,7 @@ impl StallDetector {
         &mut self,
         client: &Client,
         cluster: &str,
-        findings: &[Finding],
+        findings: &[PodStartProblem],
         now: Moment,
     ) -> Option<Problem> {
         for finding in findings.iter().filter(|finding| needs_a_fix(finding)) {
@@ -35,7 +35,7 @@ impl StallDetector {
         None
     }
 
-    fn record(&mut self, finding: &Finding, now: Moment) -> Option<Problem> {
+    fn record(&mut self, finding: &PodStartProblem, now: Moment) -> Option<Problem> {
         self.0.take_if(|(object, _)| *object != finding.object);
         let (object, since) = self.0.get_or_insert_with(|| (finding.object.clone(), now));
         (now >= *since + LIMIT_SECONDS * 1000).then(|| {
@@ -52,9 +52,9 @@ impl StallDetector {
 /// and nodes that are down, can recover on their own. So can a container that has exited once,
 /// whose reason stays `Error` during its second start.
 pub fn needs_a_fix(
-    Finding {
+    PodStartProblem {
         reason, message, ..
-    }: &Finding,
+    }: &PodStartProblem,
 ) -> bool {
     match reason.as_str() {
         "CrashLoopBackOff"
@@ -68,7 +68,11 @@ pub fn needs_a_fix(
     }
 }
 
-async fn blocks_a_server(client: &Client, cluster: &str, finding: &Finding) -> Option<bool> {
+async fn blocks_a_server(
+    client: &Client,
+    cluster: &str,
+    finding: &PodStartProblem,
+) -> Option<bool> {
     let Some(name) = finding.object.strip_prefix("Pod ") else {
         return Some(true);
     };
@@ -103,8 +107,8 @@ async fn blocks_a_server(client: &Client, cluster: &str, finding: &Finding) -> O
 mod tests {
     use super::*;
 
-    fn finding(object: &str, reason: &str) -> Finding {
-        Finding {
+    fn finding(object: &str, reason: &str) -> PodStartProblem {
+        PodStartProblem {
             object: object.to_owned(),
             reason: reason.to_owned(),
             message: String::new(),

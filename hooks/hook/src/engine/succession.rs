@@ -7,9 +7,9 @@
 
 use midships_actions::checks::UPGRADE_STARTED;
 use midships_client_kubernetes::store::UPGRADE_FINISHED;
-use midships_client_kubernetes::{Client, Error, Store};
+use midships_client_kubernetes::{Client, Error, JournalAndLeaseStore};
 use midships_engine::step::Moment;
-use midships_engine::world::{LeaseRecord, Priority};
+use midships_engine::world::{LeasePriority, LeaseRecord};
 
 use crate::input::arguments::job_name;
 
@@ -87,7 +87,7 @@ pub struct UpgradeStateInLease {
 
 impl UpgradeStateInLease {
     /// Parses the state that earlier Jobs recorded in the lease that `store` has read.
-    pub fn of(store: &Store) -> Self {
+    pub fn of(store: &JournalAndLeaseStore) -> Self {
         Self::read(|key| store.lease_mark(key))
     }
 
@@ -198,9 +198,14 @@ impl JobRank {
     }
 
     /// Ranks this Job against the lease that `store` has just read.
-    pub async fn priority(&self, store: &Store, lease: &LeaseRecord, now: Moment) -> Priority {
+    pub async fn priority(
+        &self,
+        store: &JournalAndLeaseStore,
+        lease: &LeaseRecord,
+        now: Moment,
+    ) -> LeasePriority {
         if self.has_successor(store.client()).await {
-            return Priority::Yield;
+            return LeasePriority::Yield;
         }
         self.rank(&UpgradeStateInLease::of(store), lease, now)
     }
@@ -224,21 +229,28 @@ impl JobRank {
 
     /// Decides this Job's priority for the lease, from the state that earlier Jobs have recorded in
     /// it.
-    pub fn rank(&self, marks: &UpgradeStateInLease, lease: &LeaseRecord, now: Moment) -> Priority {
+    pub fn rank(
+        &self,
+        marks: &UpgradeStateInLease,
+        lease: &LeaseRecord,
+        now: Moment,
+    ) -> LeasePriority {
         // A newer upgrade does not supersede a user's action, because the action reads the values
         // only after it has the lease.
         let is_action = self.trigger == JobTrigger::Manual && self.reads_values;
         let is_superseded =
             self.is_older_than(marks.upgrade_started) && self.refusal_since_start(marks).is_none();
         match self.trigger {
-            _ if is_superseded && !is_action => Priority::Yield,
-            _ if self.apply_time_left(marks, now).is_some() => Priority::Yield,
-            JobTrigger::PreUpgrade if marks.yielding_epoch == Some(lease.epoch) => Priority::Queue,
-            JobTrigger::PreUpgrade => Priority::Preempt,
+            _ if is_superseded && !is_action => LeasePriority::Yield,
+            _ if self.apply_time_left(marks, now).is_some() => LeasePriority::Yield,
+            JobTrigger::PreUpgrade if marks.yielding_epoch == Some(lease.epoch) => {
+                LeasePriority::Queue
+            }
+            JobTrigger::PreUpgrade => LeasePriority::Preempt,
             // Self-healing yields while the lease's epoch is 0, which means that the post-install
             // hook has not run yet.
-            JobTrigger::Schedule if lease.epoch == 0 => Priority::Yield,
-            _ => Priority::Queue,
+            JobTrigger::Schedule if lease.epoch == 0 => LeasePriority::Yield,
+            _ => LeasePriority::Queue,
         }
     }
 
@@ -276,7 +288,13 @@ impl JobRank {
     }
 
     /// Records this Job in the next write of the lease.
-    pub fn mark(&self, store: &mut Store, epoch: u64, has_succeeded: bool, now: Moment) {
+    pub fn mark(
+        &self,
+        store: &mut JournalAndLeaseStore,
+        epoch: u64,
+        has_succeeded: bool,
+        now: Moment,
+    ) {
         for (key, value) in self.marks(epoch, has_succeeded, now) {
             store.mark_lease(key, value);
         }
@@ -295,7 +313,7 @@ mod tests {
         created: Moment,
         marks: &UpgradeStateInLease,
         epoch: u64,
-    ) -> Priority {
+    ) -> LeasePriority {
         let lease = LeaseRecord {
             version: "1".to_owned(),
             holder: None,
@@ -332,15 +350,15 @@ mod tests {
             ..UpgradeStateInLease::default()
         };
         for (created, priority) in [
-            (NOW - MINUTE, Priority::Yield),
-            (NOW - 1_000, Priority::Queue),
-            (NOW + MINUTE, Priority::Queue),
+            (NOW - MINUTE, LeasePriority::Yield),
+            (NOW - 1_000, LeasePriority::Queue),
+            (NOW + MINUTE, LeasePriority::Queue),
         ] {
             assert_eq!(rank(JobTrigger::PostUpgrade, created, &marks, 3), priority);
         }
         assert_eq!(
             rank(JobTrigger::PreUpgrade, NOW - MINUTE, &marks, 3),
-            Priority::Yield
+            LeasePriority::Yield
         );
     }
 
@@ -352,13 +370,16 @@ mod tests {
         };
         assert_eq!(
             rank(JobTrigger::PreUpgrade, NOW, &marks, 3),
-            Priority::Queue
+            LeasePriority::Queue
         );
         assert_eq!(
             rank(JobTrigger::PreUpgrade, NOW, &marks, 4),
-            Priority::Preempt
+            LeasePriority::Preempt
         );
-        assert_eq!(rank(JobTrigger::Manual, NOW, &marks, 4), Priority::Queue);
+        assert_eq!(
+            rank(JobTrigger::Manual, NOW, &marks, 4),
+            LeasePriority::Queue
+        );
     }
 
     #[test]
@@ -369,16 +390,19 @@ mod tests {
         };
         assert_eq!(
             rank(JobTrigger::Schedule, NOW, &pending, 3),
-            Priority::Yield
+            LeasePriority::Yield
         );
         assert_eq!(
             rank(JobTrigger::Schedule, NOW + LONGEST_APPLY, &pending, 3),
-            Priority::Queue
+            LeasePriority::Queue
         );
-        assert_eq!(rank(JobTrigger::Manual, NOW, &pending, 3), Priority::Yield);
+        assert_eq!(
+            rank(JobTrigger::Manual, NOW, &pending, 3),
+            LeasePriority::Yield
+        );
         assert_eq!(
             rank(JobTrigger::Manual, NOW + USUAL_APPLY, &pending, 3),
-            Priority::Queue
+            LeasePriority::Queue
         );
         assert_eq!(
             rank(
@@ -387,7 +411,7 @@ mod tests {
                 &UpgradeStateInLease::default(),
                 0
             ),
-            Priority::Yield
+            LeasePriority::Yield
         );
         assert_eq!(
             rank(
@@ -396,7 +420,7 @@ mod tests {
                 &UpgradeStateInLease::default(),
                 1
             ),
-            Priority::Queue
+            LeasePriority::Queue
         );
     }
 }

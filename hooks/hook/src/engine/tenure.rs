@@ -5,7 +5,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use midships_client_kubernetes::{Client, Store};
+use midships_client_kubernetes::{Client, JournalAndLeaseStore};
 use midships_engine::world::{LeaseRecord, StoreFault};
 
 use super::succession::{JobRank, UpgradeStateInLease};
@@ -53,7 +53,7 @@ impl LeaseOwnership {
 #[derive(Debug)]
 struct LeaseKeeperState {
     runtime: Runtime,
-    store: Store,
+    store: JournalAndLeaseStore,
     signals: TerminationSignals,
     clock: Clock,
     identity: String,
@@ -143,7 +143,7 @@ impl LeaseKeeper {
     /// Reads the lease without taking it. Returns `None` if it does not exist, as before an install.
     pub fn open(clock: Clock, namespace: &str, full_name: &str) -> Result<Option<Self>, Failure> {
         let runtime = runtime().map_err(Failure::Crash)?;
-        let mut store = Store::new(
+        let mut store = JournalAndLeaseStore::new(
             runtime.block_on(Client::connect(Some(namespace)))?,
             full_name,
         );
@@ -256,7 +256,7 @@ impl LeaseKeeper {
         })
     }
 
-    fn read<T>(&self, extract: impl FnOnce(&Store) -> T) -> T {
+    fn read<T>(&self, extract: impl FnOnce(&JournalAndLeaseStore) -> T) -> T {
         let state = &mut *self.state();
         // If the read fails, use the version of the lease that was read last.
         let _ = state.runtime.block_on(state.store.read_lease());

@@ -6,12 +6,13 @@ use std::time::Duration;
 
 use futures::{StreamExt, stream};
 use midships_actions::successors;
-use midships_client_kubernetes::diagnosis::Finding;
-use midships_client_kubernetes::{Client, Store, TIMEOUT};
-use midships_engine::report::Report;
-use midships_engine::step::{Moment, Problem, Unanswered};
+use midships_client_kubernetes::diagnosis::PodStartProblem;
+use midships_client_kubernetes::{Client, JournalAndLeaseStore, TIMEOUT};
+use midships_engine::report::ProgressMessage;
+use midships_engine::step::{Moment, Problem, RequestFailure};
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, StoredJournal, World,
+    CommandFault, CommandPermit, Interrupted, LeasePriority, LeaseRecord, RunnerIo, StoreFault,
+    StoredJournal,
 };
 
 use super::adapter::{Adapter, PodRemoval};
@@ -32,12 +33,12 @@ const QUESTIONS_AT_ONCE: usize = 32;
 /// milliseconds.
 const SHORT_POLL: u64 = 250;
 
-/// The engine's [`World`] for a Job in a real cluster. `F` is the family's [`Adapter`].
+/// The engine's [`RunnerIo`] for a Job in a real cluster. `F` is the family's [`Adapter`].
 #[derive(Debug)]
 pub struct RealWorld<F> {
     runtime: Runtime,
     clock: Clock,
-    store: Store,
+    store: JournalAndLeaseStore,
     family: F,
     identity: String,
     signals: TerminationSignals,
@@ -73,7 +74,7 @@ impl<F: Adapter> RealWorld<F> {
     pub fn connect(
         clock: Clock,
         namespace: &str,
-        store: impl FnOnce(Client) -> Store,
+        store: impl FnOnce(Client) -> JournalAndLeaseStore,
         family: F,
     ) -> Result<Self, Failure> {
         let (runtime, identity) = (runtime().map_err(Failure::Crash)?, identity(clock));
@@ -127,7 +128,7 @@ impl<F: Adapter> RealWorld<F> {
     }
 
     /// Why pods did not start, as of the last wait or failure.
-    pub fn findings(&self) -> &[Finding] {
+    pub fn findings(&self) -> &[PodStartProblem] {
         self.reporter.findings()
     }
 
@@ -185,7 +186,7 @@ impl<F: Adapter> RealWorld<F> {
     /// Runs `work`, and cancels it if a termination signal arrives.
     fn run_cancellable<T>(
         &mut self,
-        work: impl AsyncFnOnce(&Store, &F) -> T,
+        work: impl AsyncFnOnce(&JournalAndLeaseStore, &F) -> T,
     ) -> Result<T, Interrupted> {
         self.check()?;
         let (store, family, signals) = (&self.store, &self.family, &mut self.signals);
@@ -204,7 +205,7 @@ impl<F: Adapter> RealWorld<F> {
     /// Runs a journal or lease request to completion, even if a signal arrives meanwhile.
     fn run_to_completion<T>(
         &mut self,
-        work: impl AsyncFnOnce(&mut Store) -> Result<T, StoreFault>,
+        work: impl AsyncFnOnce(&mut JournalAndLeaseStore) -> Result<T, StoreFault>,
     ) -> Result<T, StoreFault> {
         self.check().map_err(StoreFault::Interrupted)?;
         self.runtime.block_on(work(&mut self.store))
@@ -229,7 +230,7 @@ fn in_time(now: Moment, until: Moment) -> bool {
     now.checked_add(longest).is_some_and(|end| end <= until)
 }
 
-impl<F: Adapter> World for RealWorld<F> {
+impl<F: Adapter> RunnerIo for RealWorld<F> {
     type Query = F::Query;
     type Answer = F::Answer;
     type Command = F::Command;
@@ -255,13 +256,17 @@ impl<F: Adapter> World for RealWorld<F> {
     fn ask(
         &mut self,
         queries: &[Self::Query],
-    ) -> Result<Vec<Result<Self::Answer, Unanswered>>, Interrupted> {
+    ) -> Result<Vec<Result<Self::Answer, RequestFailure>>, Interrupted> {
         self.run_cancellable(async |store, family| {
             ask_all(queries, |query| family.ask(store.client(), query)).await
         })
     }
 
-    fn perform(&mut self, command: &Self::Command, permit: &Permit) -> Result<(), CommandFault> {
+    fn perform(
+        &mut self,
+        command: &Self::Command,
+        permit: &CommandPermit,
+    ) -> Result<(), CommandFault> {
         self.check().map_err(CommandFault::Interrupted)?;
         let (client, removal) = (self.store.client(), F::removed_pods(command));
         // Check that the command may stop or evict its pods. Every command of every operation
@@ -277,13 +282,13 @@ impl<F: Adapter> World for RealWorld<F> {
             self.veto = check.map_err(|error| CommandFault::Declined(error.unanswered()))?;
         }
         if let Some(Problem { object, why, .. }) = self.veto.clone() {
-            return Err(CommandFault::Declined(Unanswered { object, why }));
+            return Err(CommandFault::Declined(RequestFailure { object, why }));
         }
         let logs = self
             .runtime
             .block_on(LogSaver::capture(client, removal.pods()));
         if !in_time(self.clock.now(), permit.until()) {
-            return Err(CommandFault::Declined(Unanswered {
+            return Err(CommandFault::Declined(RequestFailure {
                 object: "lease".to_owned(),
                 why: "would expire before the command completes".to_owned(),
             }));
@@ -339,18 +344,20 @@ impl<F: Adapter> World for RealWorld<F> {
         }
     }
 
-    fn priority(&mut self, lease: &LeaseRecord) -> Priority {
+    fn priority(&mut self, lease: &LeaseRecord) -> LeasePriority {
         if self
             .tenure
             .as_ref()
             .is_some_and(|tenure| tenure.hold().is_broken(lease, &self.identity))
         {
-            return Priority::Yield;
+            return LeasePriority::Yield;
         }
-        self.succession.as_ref().map_or(Priority::Queue, |job| {
-            self.runtime
-                .block_on(job.priority(&self.store, lease, self.clock.now()))
-        })
+        self.succession
+            .as_ref()
+            .map_or(LeasePriority::Queue, |job| {
+                self.runtime
+                    .block_on(job.priority(&self.store, lease, self.clock.now()))
+            })
     }
 
     fn has_successor(&mut self) -> bool {
@@ -361,9 +368,9 @@ impl<F: Adapter> World for RealWorld<F> {
         })
     }
 
-    fn report(&mut self, report: &Report) {
+    fn report(&mut self, report: &ProgressMessage) {
         if self.glance {
-            if let Report::SurveyWaiting { why, .. } = report {
+            if let ProgressMessage::SurveyWaiting { why, .. } = report {
                 self.awaited = Some(why.clone());
             }
             return;

@@ -1,7 +1,7 @@
 //! Definitions and settings that remain on the servers after a rollback.
 
 use midships_engine::step::Problem;
-use midships_model::change::Change;
+use midships_model::change::FieldChange;
 use serde_json::Value;
 
 /// How many leftovers a warning names.
@@ -38,7 +38,7 @@ pub fn name(entry: &Value) -> &str {
 
 /// For a list in the values that has changed, pairs each old entry with the new entry of the same
 /// name and virtual host. The new entry is null if it was removed.
-pub fn entries<'a>(changes: &'a [Change], path: &str) -> Vec<(&'a Value, &'a Value)> {
+pub fn entries<'a>(changes: &'a [FieldChange], path: &str) -> Vec<(&'a Value, &'a Value)> {
     let id = |entry: &'a Value| (name(entry), entry["vhost"].as_str().unwrap_or("/"));
     let items = |list: &'a Value| list.as_array().into_iter().flatten();
     let pairs = changes
@@ -54,13 +54,13 @@ pub fn entries<'a>(changes: &'a [Change], path: &str) -> Vec<(&'a Value, &'a Val
 }
 
 #[cfg(test)]
-pub fn change(path: &str, old: Value, new: Value) -> Change {
-    Change {
+pub fn change(path: &str, old: Value, new: Value) -> FieldChange {
+    FieldChange {
         path: path.to_owned(),
         title: String::new(),
         old,
         new,
-        effect: midships_model::change::Effect::Online,
+        effect: midships_model::change::ChangeEffect::Online,
         text: String::new(),
         text_zh: String::new(),
     }

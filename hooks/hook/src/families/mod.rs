@@ -11,7 +11,7 @@ pub mod rocketmq;
 mod secret_tests;
 
 use clap::{ArgMatches, Command};
-use midships_model::desired::Desired;
+use midships_model::desired::DesiredRelease;
 use serde_json::Value;
 
 use crate::families::registration::{Chart, ProductFamily, Release, SubcommandRegistration};
@@ -50,7 +50,7 @@ pub fn release(file: &DesiredFile) -> Result<Box<dyn Release>, desired::Error> {
 }
 
 /// The desired state of a cluster chart with untyped values. `None` for an operation chart.
-pub fn cluster(file: &DesiredFile) -> Option<Desired<Value>> {
+pub fn cluster(file: &DesiredFile) -> Option<DesiredRelease<Value>> {
     chart(file.chart()).filter(|chart| chart.is_cluster)?;
     Some(file.desired.clone())
 }

@@ -9,14 +9,14 @@ use k8s_openapi::api::core::v1::Pod;
 use midships_actions::checks::RESTARTS;
 use midships_actions::deleted_files;
 use midships_actions::stop_risk::StopRisk;
-use midships_client_kubernetes::Store;
+use midships_client_kubernetes::JournalAndLeaseStore;
 use midships_engine::step::{Problem, Step};
-use midships_model::change::Change;
+use midships_model::change::FieldChange;
 use midships_model::manifest::values::ManifestValues;
 use midships_model::model::ChartValues;
 use midships_model::view::ReleaseValues;
-use midships_operations_guards::Workload;
-use midships_operations_members::Request;
+use midships_operations_guards::DeclaredStatefulSet;
+use midships_operations_members::MemberRequest;
 use midships_operations_redis::readiness::RESTORE_READINESS;
 use serde_json::Value;
 
@@ -222,7 +222,7 @@ impl RunContext<'_> {
         S: Step,
         A: Adapter<Query = S::Query, Answer = S::Answer, Command = S::Command> + 'static,
     {
-        let store = |client| Store::new(client, full_name);
+        let store = |client| JournalAndLeaseStore::new(client, full_name);
         let mut world = RealWorld::connect(self.clock, namespace, store, adapter)?;
         world.log_saver = Some(LogSaver::new(full_name, self.access.credentials.as_deref()));
         let scope = self.scope;
@@ -250,7 +250,7 @@ pub trait Release {
 
     /// The StatefulSets that the values ask for. Any other StatefulSet of the release is no longer
     /// protected from deletion by Helm.
-    fn workloads(&self) -> Vec<Workload>;
+    fn workloads(&self) -> Vec<DeclaredStatefulSet>;
 
     /// The volume size in MiB that a server needs for `used` MiB of data, and why.
     fn volume_for(&self, used: u64) -> (u64, &'static str);
@@ -289,7 +289,7 @@ pub trait Release {
     /// Checks the fields that an upgrade changes. After the apply, `changes` is empty.
     fn check_changes(
         &self,
-        _changes: &[Change],
+        _changes: &[FieldChange],
         _applied: Option<&ManifestValues>,
         _access: &SecretMounts,
     ) -> Result<(), Failure> {
@@ -300,7 +300,7 @@ pub trait Release {
     /// revision.
     fn leftovers(
         &self,
-        _changes: &[Change],
+        _changes: &[FieldChange],
         _applied: &ManifestValues,
         _access: &SecretMounts,
     ) -> Result<RollbackLeftovers, Failure> {
@@ -371,7 +371,7 @@ pub trait Release {
     fn align_replicas(
         &self,
         _access: &SecretMounts,
-        _request: &Request,
+        _request: &MemberRequest,
         _masters: &[String],
         _execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {

@@ -4,7 +4,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
 
-use midships_client_redis::Authorities;
+use midships_client_redis::TrustedCas;
 use midships_engine::step::Problem;
 use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY, PRIVATE_KEY};
 use rustls::RootCertStore;
@@ -17,9 +17,9 @@ use rustls::server::WebPkiClientVerifier;
 pub const FIELD: &str = "tls.secretName";
 
 /// Reads the CA certificates from a mounted TLS Secret.
-pub fn authorities(directory: &Path) -> Result<Authorities, Problem> {
+pub fn authorities(directory: &Path) -> Result<TrustedCas, Problem> {
     let certificates = certificates(directory, AUTHORITIES_KEY)?;
-    Authorities::new(certificates).map_err(|error| unusable(AUTHORITIES_KEY, error))
+    TrustedCas::new(certificates).map_err(|error| unusable(AUTHORITIES_KEY, error))
 }
 
 /// The certificate chain that the servers present, read from their mounted TLS Secret.

@@ -3,7 +3,7 @@
 use std::io::{self, IsTerminal, Write};
 
 use clap::Args;
-use midships_client_kubernetes::Selection;
+use midships_client_kubernetes::ContextSelection;
 use midships_engine::step::Problem;
 
 /// The flag that skips the confirmation prompt.
@@ -44,7 +44,7 @@ pub fn ask(preview: &str) -> Result<(), Problem> {
 
 /// Names a release for a preview.
 pub fn release(full_name: &str, namespace: &str) -> String {
-    let context = Selection::current()
+    let context = ContextSelection::current()
         .context
         .map(|name| format!(" of context {name}"));
     format!(

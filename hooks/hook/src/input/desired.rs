@@ -6,10 +6,10 @@ use std::path::Path;
 use midships_engine::journal::hash;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::Problem;
-use midships_model::desired::{ANNOTATION, Desired};
-use midships_model::input::{self, DESIRED, Input, Keys, Rendering};
-use midships_model::model::{ChartValues, Model};
-use midships_model::rules::{Release, Subject, check};
+use midships_model::desired::{ANNOTATION, DesiredRelease};
+use midships_model::input::{self, DESIRED, HookInput, Keys, RenderTimeInput};
+use midships_model::model::{ChartModel, ChartValues};
+use midships_model::rules::{HelmRelease, RuleInput, check};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use snafu::{ResultExt, Snafu, ensure};
@@ -130,13 +130,13 @@ impl From<Error> for Failure {
 pub struct DesiredFile {
     path: String,
     /// The names and the values.
-    pub desired: Desired<Value>,
+    pub desired: DesiredRelease<Value>,
     /// The hash of `desired.json` as it was read.
     pub digest: String,
     /// The Helm revision, if known.
     pub revision: Option<u64>,
     /// The facts about the release that the chart's templates computed at render time.
-    pub rendering: Rendering,
+    pub rendering: RenderTimeInput,
 }
 
 impl DesiredFile {
@@ -172,7 +172,7 @@ impl DesiredFile {
 
     /// Parses the keys of the hook's ConfigMap. `path` is only used in messages.
     fn parse(path: &str, key: Keys<'_>) -> Result<Self, Error> {
-        let mut input = match Input::read(key) {
+        let mut input = match HookInput::read(key) {
             Err(input::Error::Empty) => return AbsentSnafu { path }.fail(),
             read => read.context(InvalidSnafu { path })?,
         };
@@ -207,9 +207,9 @@ impl DesiredFile {
     }
 
     /// Deserializes the values and checks the chart's rules.
-    pub fn typed<V: ChartValues>(&self) -> Result<Desired<V>, Error>
+    pub fn typed<V: ChartValues>(&self) -> Result<DesiredRelease<V>, Error>
     where
-        Desired<V>: DeserializeOwned,
+        DesiredRelease<V>: DeserializeOwned,
     {
         if self.chart() != V::CHART {
             return Err(self.unknown_chart(vec![V::CHART]));
@@ -234,23 +234,24 @@ pub fn is_offline() -> bool {
 }
 
 /// Deserializes the values of a chart, and fails if they violate one of its rules.
-fn typed<V: ChartValues>(path: &str, document: Value) -> Result<Desired<V>, Error>
+fn typed<V: ChartValues>(path: &str, document: Value) -> Result<DesiredRelease<V>, Error>
 where
-    Desired<V>: DeserializeOwned,
+    DesiredRelease<V>: DeserializeOwned,
 {
-    let desired: Desired<V> = serde_json::from_value(document).context(UnfitSnafu { path })?;
-    let release = Release {
+    let desired: DesiredRelease<V> =
+        serde_json::from_value(document).context(UnfitSnafu { path })?;
+    let release = HelmRelease {
         name: desired.release.clone(),
         namespace: desired.namespace.clone(),
     };
-    let subject = Subject {
+    let subject = RuleInput {
         values: &desired.values,
         // Validate the release name only if the object names derive from it. If the full name is
         // overridden, the chart has already checked that one.
         release: (midships_model::model::full_name(V::CHART, &release.name) == desired.full_name)
             .then_some(&release),
     };
-    let description = Model::of::<V>()
+    let description = ChartModel::of::<V>()
         .description()
         .context(DescribeSnafu { path })?;
     let findings = check(V::RULES, &subject, &description).context(UnfitSnafu { path })?;

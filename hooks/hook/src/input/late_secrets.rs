@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use midships_engine::step::Problem;
-use midships_model::change::{Change, Effect};
+use midships_model::change::{ChangeEffect, FieldChange};
 
 use super::arguments::SecretMounts;
 use crate::output::log;
@@ -58,8 +58,8 @@ pub fn wait_with(
 }
 
 /// Without its Secret, the pre-upgrade Job cannot reach the servers. Checks that the changes can be applied without it.
-pub fn check_deferrable(obstacle: &str, changes: &[Change]) -> Result<(), Problem> {
-    for Change {
+pub fn check_deferrable(obstacle: &str, changes: &[FieldChange]) -> Result<(), Problem> {
+    for FieldChange {
         path, effect, text, ..
     } in changes
     {
@@ -67,8 +67,10 @@ pub fn check_deferrable(obstacle: &str, changes: &[Change]) -> Result<(), Proble
             .iter()
             .any(|section| path.starts_with(section));
         match effect {
-            Effect::Refused => return Err(Problem::new(path, text, "restore the previous value")),
-            Effect::Operation(_) if !is_access => {
+            ChangeEffect::Refused => {
+                return Err(Problem::new(path, text, "restore the previous value"));
+            }
+            ChangeEffect::Operation(_) if !is_access => {
                 return Err(Problem::new(
                     path,
                     format!(
@@ -85,7 +87,7 @@ pub fn check_deferrable(obstacle: &str, changes: &[Change]) -> Result<(), Proble
 
 #[cfg(test)]
 mod tests {
-    use midships_model::model::Model;
+    use midships_model::model::ChartModel;
     use midships_model::redis_cluster::Values;
     use serde_json::json;
 
@@ -93,7 +95,7 @@ mod tests {
 
     #[test]
     fn a_scale_in_is_never_applied_unchecked() {
-        let model = Model::of::<Values>();
+        let model = ChartModel::of::<Values>();
         let (description, mut old) = (model.description().unwrap(), json!(Values::default()));
         let mut new = old.clone();
         new["authentication"]["source"] = json!("Secret");

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use midships_client_kubernetes::job::manual::JobPodState;
-use midships_client_kubernetes::{Client, Selection};
+use midships_client_kubernetes::{Client, ContextSelection};
 use tokio::runtime::Handle;
 use tokio::signal::unix::SignalKind;
 
@@ -43,7 +43,7 @@ pub async fn follow_to(client: &Client, job: &str, print: fn(&str)) -> Result<Ex
     };
     log::complain(&format!(
         "\n{}",
-        continues(job, client.namespace(), &Selection::current())
+        continues(job, client.namespace(), &ContextSelection::current())
     ));
     // Shells report this code for a process that the signal has killed.
     std::process::exit(128 + kind.as_raw_value())
@@ -55,7 +55,7 @@ pub fn quoted(text: &str) -> String {
 }
 
 /// The flags with which a printed command reaches the same namespace of the same cluster.
-pub fn cluster_flags(namespace: &str, selection: &Selection) -> String {
+pub fn cluster_flags(namespace: &str, selection: &ContextSelection) -> String {
     let flags = [
         Some(format!("-n {namespace}")),
         selection
@@ -70,7 +70,7 @@ pub fn cluster_flags(namespace: &str, selection: &Selection) -> String {
     flags.into_iter().flatten().collect::<Vec<_>>().join(" ")
 }
 
-fn continues(job: &str, namespace: &str, selection: &Selection) -> String {
+fn continues(job: &str, namespace: &str, selection: &ContextSelection) -> String {
     let flags = cluster_flags(namespace, selection);
     format!(
         "Job {job} continues in the cluster.\n  \
@@ -88,7 +88,11 @@ async fn relay(client: &Client, job: &str, print: fn(&str)) -> Result<Exit, Fail
         errors = if run.is_ok() { 0 } else { errors + 1 };
         match run {
             Err(error) if errors > 10 => {
-                log::complain(&continues(job, client.namespace(), &Selection::current()));
+                log::complain(&continues(
+                    job,
+                    client.namespace(),
+                    &ContextSelection::current(),
+                ));
                 return Err(error.into());
             }
             Ok(JobPodState::Lost) => {
@@ -144,7 +148,7 @@ mod tests {
 
     #[test]
     fn the_command_that_stops_a_job_addresses_the_same_cluster() {
-        let mut selection = Selection::default();
+        let mut selection = ContextSelection::default();
         selection.context = Some("east's".to_owned());
         let text = continues("r-replay-x", "shop", &selection);
         assert!(

@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use k8s_openapi::api::core::v1 as core;
 use midships_client_kubernetes::objects::ConfigMap;
 use midships_client_kubernetes::place::{OF_HOOKS, input_of, is_applied};
-use midships_client_kubernetes::{Client, Error, Selection, Store};
+use midships_client_kubernetes::{Client, ContextSelection, Error, JournalAndLeaseStore};
 use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::world::{LeaseRecord, StoreFault, StoredJournal};
-use midships_questions_releases::access::Access;
+use midships_questions_releases::access::ReleaseConnectionInfo;
 use midships_questions_releases::details::TRANSFER;
-use midships_questions_releases::{Api, Refusal, ReleaseRef, families};
+use midships_questions_releases::{Api, ReleaseRef, UserFacingError, families};
 use serde::de::DeserializeOwned;
 
 use super::connection::run_command;
@@ -113,7 +113,7 @@ pub async fn read(
     client: &Client,
     full_name: &str,
 ) -> Result<(StoredJournal, LeaseRecord), String> {
-    let mut store = Store::new(client.clone(), full_name);
+    let mut store = JournalAndLeaseStore::new(client.clone(), full_name);
     let journal = store.read_journal().await;
     let journal = journal.map_err(|fault| unread("journal", &fault))?;
     let lease = store.read_lease().await;
@@ -159,7 +159,7 @@ impl UserKubernetesClient {
 
     /// Connects to the current cluster, or to one of several contexts.
     pub async fn connect(context: Option<&str>, namespace: Option<&str>) -> Result<Self, String> {
-        let mut selection = Selection::current();
+        let mut selection = ContextSelection::current();
         selection.context = context.map(str::to_owned);
         let client = match context {
             Some(_) => Client::from_selection(&selection, namespace).await,
@@ -177,7 +177,7 @@ impl Api for UserKubernetesClient {
         &self,
         object: &str,
         request: http::Request<Vec<u8>>,
-    ) -> Result<T, Refusal> {
+    ) -> Result<T, UserFacingError> {
         Ok(self.client.request(object, request).await?)
     }
 
@@ -190,7 +190,7 @@ impl Api for UserKubernetesClient {
     }
 
     fn trusts_pod_ips(&self) -> bool {
-        Selection::current().trusts_pod_ips
+        ContextSelection::current().trusts_pod_ips
     }
 
     fn is_remote(&self) -> bool {
@@ -206,7 +206,7 @@ impl Api for UserKubernetesClient {
 pub fn with_release(
     namespace: Option<&str>,
     release: &str,
-    run: impl AsyncFnOnce(&UserKubernetesClient, &ReleaseRef) -> Result<Exit, Refusal>,
+    run: impl AsyncFnOnce(&UserKubernetesClient, &ReleaseRef) -> Result<Exit, UserFacingError>,
 ) -> Exit {
     run_command(async {
         let (client, found) = find(namespace, release).await?;
@@ -241,7 +241,7 @@ pub fn query_family(
     chart: &str,
     namespace: Option<&str>,
     release: &str,
-    run: impl AsyncFnOnce(&Access) -> Result<Exit, Refusal>,
+    run: impl AsyncFnOnce(&ReleaseConnectionInfo) -> Result<Exit, UserFacingError>,
 ) -> Exit {
     with_family(chart, namespace, release, async |_, _, access| {
         run(access).await
@@ -253,7 +253,11 @@ pub fn with_family(
     chart: &str,
     namespace: Option<&str>,
     release: &str,
-    run: impl AsyncFnOnce(&UserKubernetesClient, &ReleaseRef, &Access) -> Result<Exit, Refusal>,
+    run: impl AsyncFnOnce(
+        &UserKubernetesClient,
+        &ReleaseRef,
+        &ReleaseConnectionInfo,
+    ) -> Result<Exit, UserFacingError>,
 ) -> Exit {
     with_release(namespace, release, async |person, place| {
         let (family, access) = families::access(person, place).await?;

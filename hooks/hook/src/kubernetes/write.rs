@@ -2,7 +2,7 @@
 
 use clap::Args;
 use midships_actions::write::Preview;
-use midships_client_kubernetes::{Refusal, ReleaseRef};
+use midships_client_kubernetes::{ReleaseRef, UserFacingError};
 use serde_json::json;
 
 use crate::input::arguments::OutputFormat;
@@ -44,16 +44,16 @@ impl ConfirmedWrite<'_> {
     /// Shows the preview, and awaits `perform` once it is approved. With JSON output, progress goes to standard error.
     pub async fn run(
         &self,
-        preview: Result<Preview, Refusal>,
-        perform: impl Future<Output = Result<WriteResult, Refusal>>,
+        preview: Result<Preview, UserFacingError>,
+        perform: impl Future<Output = Result<WriteResult, UserFacingError>>,
     ) -> Exit {
         self.steps(preview, Box::pin(perform)).await
     }
 
     async fn steps(
         &self,
-        preview: Result<Preview, Refusal>,
-        perform: futures::future::LocalBoxFuture<'_, Result<WriteResult, Refusal>>,
+        preview: Result<Preview, UserFacingError>,
+        perform: futures::future::LocalBoxFuture<'_, Result<WriteResult, UserFacingError>>,
     ) -> Exit {
         let (mut job, is_text) = (None, self.output != OutputFormat::Json);
         let show = if is_text { log::say } else { log::complain };
@@ -133,7 +133,7 @@ impl ConfirmedWrite<'_> {
     }
 }
 
-fn failure(refusal: &Refusal) -> (&'static str, String, Exit) {
+fn failure(refusal: &UserFacingError) -> (&'static str, String, Exit) {
     if refusal.status < 500 {
         ("refused", format!("Refused: {refusal}"), Exit::Refused)
     } else {

@@ -1,6 +1,6 @@
 //! Why a run failed, and the summary that ends its log.
 
-use midships_client_kubernetes::diagnosis::Finding;
+use midships_client_kubernetes::diagnosis::PodStartProblem;
 use midships_engine::report::Outcome;
 use midships_engine::step::Problem;
 
@@ -19,7 +19,7 @@ pub enum Failure {
     /// A check refused the run before any operation started.
     Refused(Problem),
     /// An operation did not end as Done. The findings say why pods do not start.
-    Ended(Outcome, Vec<Finding>),
+    Ended(Outcome, Vec<PodStartProblem>),
 }
 
 impl From<Problem> for Failure {
@@ -81,7 +81,7 @@ impl Failure {
 
 /// The last lines of the log, which also become the pod's termination message.
 /// The markers keep them easy to find when Helm 4 joins the log into one line.
-fn summary(outcome: &Outcome, findings: &[Finding], note: Option<&str>) -> Option<String> {
+fn summary(outcome: &Outcome, findings: &[PodStartProblem], note: Option<&str>) -> Option<String> {
     let Problem {
         object,
         why,
@@ -113,7 +113,7 @@ mod tests {
             why: "timed\nout".to_owned(),
             remedy: "roll back".to_owned(),
         });
-        let finding = Finding {
+        let finding = PodStartProblem {
             object: "Pod a-0".to_owned(),
             reason: "OOMKilled".to_owned(),
             message: "code 137".to_owned(),

@@ -5,18 +5,18 @@ use std::time::Duration;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Event, PersistentVolumeClaim, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-use midships_client_kubernetes::client::Namespaced;
-use midships_client_kubernetes::diagnosis::Finding;
+use midships_client_kubernetes::client::NamespacedResource;
+use midships_client_kubernetes::diagnosis::PodStartProblem;
 use midships_client_kubernetes::exec::Output;
-use midships_client_kubernetes::growth::ClaimGrowth;
+use midships_client_kubernetes::growth::ClaimExpansionRequest;
 use midships_client_kubernetes::inventory::zones::PodZones;
 use midships_client_kubernetes::nodes::StrandedPod;
-use midships_client_kubernetes::{Apply, Error, Reason};
-use midships_engine::remedy::Deployment;
+use midships_client_kubernetes::{ApplyMode, Error, Reason};
+use midships_engine::remedy::RemedyContext;
 use midships_engine::step::{Moment, PlanningOutcome};
 use midships_engine::world::{CommandFault, StoreFault, StoredJournal};
-use midships_operations_guards::{Guard, Scope, Snapshot};
-use midships_operations_members::{Group, MemberOperation, MemberStep};
+use midships_operations_guards::{GuardOperation, ReleaseObjectSnapshot, SnapshotQuery};
+use midships_operations_members::{MemberOperation, MemberStep, ReplicationGroup};
 use serde_json::{Value, json};
 
 use crate::engine::execution::PhaseExecution;
@@ -31,31 +31,31 @@ use crate::output::failure::Failure;
 /// The Kubernetes API, in the namespace of one release and with the permissions of its Job.
 pub trait Kubernetes {
     /// The object with this name, if it exists.
-    fn get<K: Namespaced>(&self, name: &str) -> Result<Option<K>, Error>;
+    fn get<K: NamespacedResource>(&self, name: &str) -> Result<Option<K>, Error>;
 
     /// Lists the objects that match a label selector, mapped and filtered by `convert`.
-    fn list_with<K: Namespaced, T>(
+    fn list_with<K: NamespacedResource, T>(
         &self,
         labels: &str,
         convert: impl Fn(K) -> Option<T>,
     ) -> Result<Vec<T>, Error>;
 
     /// The objects that match a label selector.
-    fn list<K: Namespaced>(&self, labels: &str) -> Result<Vec<K>, Error> {
+    fn list<K: NamespacedResource>(&self, labels: &str) -> Result<Vec<K>, Error> {
         self.list_with(labels, Some)
     }
 
     /// Creates or updates an object with server-side apply.
-    fn apply<K: Namespaced>(&self, object: Value, mode: Apply) -> Result<K, Error>;
+    fn apply<K: NamespacedResource>(&self, object: Value, mode: ApplyMode) -> Result<K, Error>;
 
     /// Sends a strategic merge patch, if the object exists.
-    fn patch<K: Namespaced>(&self, name: &str, patch: Value) -> Result<(), Error>;
+    fn patch<K: NamespacedResource>(&self, name: &str, patch: Value) -> Result<(), Error>;
 
     /// Deletes one of the hook's own objects, if it exists. Only operations delete servers and their volumes.
-    fn delete<K: Namespaced>(&self, name: &str) -> Result<(), Error>;
+    fn delete<K: NamespacedResource>(&self, name: &str) -> Result<(), Error>;
 
     /// Requests a larger volume.
-    fn expand(&self, claim: &ClaimGrowth) -> Result<(), CommandFault>;
+    fn expand(&self, claim: &ClaimExpansionRequest) -> Result<(), CommandFault>;
 
     /// Runs a program in a container.
     fn exec(&self, pod: &str, container: &str, command: &[String]) -> Result<Output, Error>;
@@ -67,13 +67,13 @@ pub trait Kubernetes {
     fn publish(&self, reason: Reason, messages: &[String]);
 
     /// Reads the release's Kubernetes objects that `scope` selects.
-    fn snapshot(&self, scope: &Scope) -> Result<Snapshot, Error>;
+    fn snapshot(&self, scope: &SnapshotQuery) -> Result<ReleaseObjectSnapshot, Error>;
 
     /// Fills in the members of these groups from their pods and PVCs.
-    fn describe_members(&self, groups: &mut [Group]) -> Result<(), Error>;
+    fn describe_members(&self, groups: &mut [ReplicationGroup]) -> Result<(), Error>;
 
     /// Why the release's pods do not start.
-    fn diagnose(&self) -> Vec<Finding>;
+    fn diagnose(&self) -> Vec<PodStartProblem>;
 
     /// The zones of the release's pods.
     fn zones(&self) -> Result<PodZones, Error>;
@@ -145,7 +145,7 @@ pub trait Environment: Kubernetes {
 
     /// Sets the deployment tool, such as Helm or Argo CD, for which later error messages suggest
     /// their fixes.
-    fn set_deployment(&self, deployment: Deployment);
+    fn set_deployment(&self, deployment: RemedyContext);
 
     /// Waits for the lease if the run needs it, and returns this Job's rank among the release's
     /// Jobs.
@@ -186,7 +186,7 @@ pub trait Environment: Kubernetes {
     /// the journal and the lease that have the name prefix `store`.
     fn run_guard(
         &self,
-        guard: &Guard<'_>,
+        guard: &GuardOperation<'_>,
         store: &str,
         execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure>;
@@ -212,7 +212,7 @@ pub trait Environment: Kubernetes {
         &self,
         members: SwitchoverAndRebuildAdapter,
         groups: &[String],
-    ) -> Result<Vec<Group>, Failure>;
+    ) -> Result<Vec<ReplicationGroup>, Failure>;
 
     /// Runs these slow inspections of the pods' data, in order.
     fn examine(

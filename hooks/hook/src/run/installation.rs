@@ -14,14 +14,16 @@ use midships_client_kubernetes::fields::has_condition;
 use midships_client_kubernetes::objects::{CLUSTER_LABEL, RESTART_ANNOTATION};
 use midships_engine::journal::hash;
 use midships_engine::remedy::Remedy::Upgrade;
-use midships_engine::remedy::{Deployer, Deployment};
+use midships_engine::remedy::{DeploymentTool, RemedyContext};
 use midships_engine::step::Problem;
-use midships_model::change::Change;
-use midships_model::description::Description;
-use midships_model::desired::Desired;
-use midships_model::model::Model;
-use midships_operations_guards::objects::Object;
-use midships_operations_guards::{AppliedRevision, Rollout, Snapshot, assume_relabeled, volumes};
+use midships_model::change::FieldChange;
+use midships_model::description::ChartDescription;
+use midships_model::desired::DesiredRelease;
+use midships_model::model::ChartModel;
+use midships_operations_guards::objects::ObjectMetadataAccess;
+use midships_operations_guards::{
+    AppliedRevision, HelmRollout, ReleaseObjectSnapshot, assume_relabeled, volumes,
+};
 use serde_json::{Value, json};
 
 use super::consent::RunOrigin;
@@ -43,9 +45,9 @@ const POLLS: u32 = 240;
 pub struct InstalledRelease {
     /// The Helm revision that this run belongs to. In the pre-upgrade phase, it also has the
     /// revision that is currently applied.
-    pub rollout: Rollout,
+    pub rollout: HelmRollout,
     /// The objects when the run started. Pods that need no restart count as up to date.
-    pub live: Snapshot,
+    pub live: ReleaseObjectSnapshot,
     /// This Job's rank among the Jobs that compete for the lease.
     pub succession: Option<JobRank>,
     /// Whether the journal or the lease is missing before the apply.
@@ -76,8 +78,9 @@ fn overlay(defaults: &mut Value, values: &Value) {
 
 /// Returns the description of a chart's fields. It is cached, because building it takes far longer
 /// than comparing values.
-fn description(chart: &'static str, model: &Model) -> Option<Arc<Description>> {
-    static KNOWN: Mutex<BTreeMap<&str, Option<Arc<Description>>>> = Mutex::new(BTreeMap::new());
+fn description(chart: &'static str, model: &ChartModel) -> Option<Arc<ChartDescription>> {
+    static KNOWN: Mutex<BTreeMap<&str, Option<Arc<ChartDescription>>>> =
+        Mutex::new(BTreeMap::new());
     let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
     let describe = || model.description().ok().map(Arc::new);
     known.entry(chart).or_insert_with(describe).clone()
@@ -85,7 +88,10 @@ fn description(chart: &'static str, model: &Model) -> Option<Arc<Description>> {
 
 /// Reads the release's Kubernetes objects. After Helm has applied the manifests, it first waits
 /// until the StatefulSet controller has observed the change.
-fn read_settled(env: &impl Environment, rollout: &Rollout) -> Result<Snapshot, Failure> {
+fn read_settled(
+    env: &impl Environment,
+    rollout: &HelmRollout,
+) -> Result<ReleaseObjectSnapshot, Failure> {
     for _ in 0..POLLS {
         let live = env.snapshot(&rollout.scope())?;
         if rollout.applied.is_some() || live.is_observed() {
@@ -103,7 +109,7 @@ impl InstalledRelease {
     /// later error messages suggest fixes for that tool.
     pub fn read(
         env: &impl Environment,
-        mut rollout: Rollout,
+        mut rollout: HelmRollout,
         revision: Option<u64>,
         phase: Phase,
         mut succession: Option<JobRank>,
@@ -128,13 +134,13 @@ impl InstalledRelease {
             }
         }
         rollout.is_rollback = revision.is_some() && revision < applied_revision;
-        let Desired {
+        let DesiredRelease {
             release,
             namespace,
             full_name,
             ..
         } = &rollout.desired;
-        let mut live = Snapshot::default();
+        let mut live = ReleaseObjectSnapshot::default();
         if rollout.rendering.has_guards {
             live = assume_relabeled(&rollout, read_settled(env, &rollout)?);
         } else if phase == Phase::Before {
@@ -146,16 +152,16 @@ impl InstalledRelease {
             .iter()
             .any(|set| !set.label("helm.toolkit.fluxcd.io/name").is_empty());
         let deployer = if is_flux {
-            Deployer::Flux
+            DeploymentTool::Flux
         } else {
-            Deployer::current()
+            DeploymentTool::current()
         };
-        env.set_deployment(Deployment::by(deployer).of(
+        env.set_deployment(RemedyContext::by(deployer).of(
             release,
             namespace,
             applied_revision.or(revision),
         ));
-        let digest = |desired: &Desired<Value>| hash(&desired.values.to_string());
+        let digest = |desired: &DesiredRelease<Value>| hash(&desired.values.to_string());
         let applied = rollout
             .applied
             .as_ref()
@@ -236,7 +242,10 @@ impl InstalledRelease {
 
     /// Whether any PVC is being deleted.
     pub fn has_deleted_claim(&self) -> bool {
-        self.live.claims.iter().any(Object::is_terminating)
+        self.live
+            .claims
+            .iter()
+            .any(ObjectMetadataAccess::is_terminating)
     }
 
     /// The pods of the StatefulSets that are missing or not ready.
@@ -273,7 +282,7 @@ impl InstalledRelease {
 
     /// Whether this upgrade raises a number of replicas.
     pub fn adds_replicas(&self) -> bool {
-        let adds = |change: &Change| {
+        let adds = |change: &FieldChange| {
             change.path.contains("replicas") && change.new.as_u64() > change.old.as_u64()
         };
         self.changes().is_ok_and(|changes| changes.iter().any(adds))
@@ -341,7 +350,7 @@ impl InstalledRelease {
 
     /// Before the apply, whether the applied revision has the same credentials Secret.
     fn keeps_credentials(&self) -> bool {
-        let secret = |it: &Desired<Value>| families::secret(&it.chart, &it.values);
+        let secret = |it: &DesiredRelease<Value>| families::secret(&it.chart, &it.values);
         let applied = self
             .rollout
             .applied
@@ -353,7 +362,7 @@ impl InstalledRelease {
     /// Whether the credentials Secret stays the same and, unless this is a rollback, no other field
     /// that names a Secret changes.
     pub fn keeps_secrets(&self) -> bool {
-        let names_secret = |change: &Change| {
+        let names_secret = |change: &FieldChange| {
             format!("{} {}", change.path, change.new)
                 .to_lowercase()
                 .contains("secret")
@@ -373,7 +382,7 @@ impl InstalledRelease {
     /// Calls `compare` with the applied and the desired values, if the applied ones are known.
     pub fn compare<T>(
         &self,
-        compare: impl Fn(&Model, &Value, &Value, &Description) -> T,
+        compare: impl Fn(&ChartModel, &Value, &Value, &ChartDescription) -> T,
     ) -> Option<T> {
         let chart = families::chart(&self.rollout.desired.chart)?;
         let mut old = (chart.defaults)();
@@ -395,7 +404,7 @@ impl InstalledRelease {
     }
 
     /// The fields that this upgrade changes.
-    pub fn changes(&self) -> Result<Vec<Change>, Problem> {
+    pub fn changes(&self) -> Result<Vec<FieldChange>, Problem> {
         let unknown = || {
             Problem::new(
                 format!("ConfigMap {}-after", self.rollout.desired.full_name),
@@ -403,7 +412,7 @@ impl InstalledRelease {
                 "create the Secrets first",
             )
         };
-        self.compare(Model::assess)
+        self.compare(ChartModel::assess)
             .map(|assessment| assessment.changes)
             .ok_or_else(unknown)
     }
@@ -412,17 +421,19 @@ impl InstalledRelease {
     /// `--reuse-values` does so silently.
     pub fn describe_return(&self) -> Option<String> {
         let applied = self.applied_revision.filter(|_| {
-            self.is_return && !self.is_rollback() && Deployer::current() == Deployer::Helm
+            self.is_return
+                && !self.is_rollback()
+                && DeploymentTool::current() == DeploymentTool::Helm
         })?;
         // Only numbers and switches are shown: text may be long.
-        let describe = |change: &Change| match change.new {
+        let describe = |change: &FieldChange| match change.new {
             Value::Number(_) | Value::Bool(_) => {
                 format!("{} from {} to {}", change.path, change.old, change.new)
             }
             _ => change.path.clone(),
         };
         let changes: Vec<_> = self.changes().ok()?.iter().map(describe).collect();
-        let Desired {
+        let DesiredRelease {
             release, namespace, ..
         } = &self.rollout.desired;
         Some(format!(
@@ -436,7 +447,7 @@ impl InstalledRelease {
     /// chart's templates can make that distinction only if Helm's `lookup` works.
     pub fn check_advisories(&self) -> Result<(), Problem> {
         let findings: Vec<_> = self
-            .compare(Model::new_violations)
+            .compare(ChartModel::new_violations)
             .iter()
             .flatten()
             .map(ToString::to_string)
@@ -458,13 +469,13 @@ impl InstalledRelease {
         if self.is_offline && self.trigger() == Some(JobTrigger::PostUpgrade) {
             return Some(SYNC_ADVICE.to_owned());
         }
-        if Deployer::current() != Deployer::Helm
+        if DeploymentTool::current() != DeploymentTool::Helm
             || self.is_new()
             || !self.trigger().is_some_and(JobTrigger::is_hook)
         {
             return None;
         }
-        let Desired {
+        let DesiredRelease {
             release, namespace, ..
         } = &self.rollout.desired;
         let (revision, which) = match self.applied_revision {
@@ -483,7 +494,7 @@ impl InstalledRelease {
 
 #[cfg(test)]
 mod tests {
-    use midships_operations_guards::rendering::Rendering;
+    use midships_operations_guards::rendering::RenderTimeInput;
 
     use super::*;
 
@@ -491,7 +502,7 @@ mod tests {
         json!({"authentication": {"source": "Secret", "secretName": secret, "secretKey": "password"}})
     }
 
-    fn desired(secret: &str) -> Desired<Value> {
+    fn desired(secret: &str) -> DesiredRelease<Value> {
         let mut document = crate::input::desired::tests::document();
         document["chart"] = json!("redis");
         document["values"] = values(secret);
@@ -500,13 +511,13 @@ mod tests {
 
     /// The result for revision 2, which names the Secret `mine`, given the applied revision and its Secret.
     fn verdict(running: Option<(u64, &str)>, password: Option<&str>) -> &'static str {
-        let mut rollout = Rollout::new(desired("mine"), Rendering::default(), Vec::new());
+        let mut rollout = HelmRollout::new(desired("mine"), RenderTimeInput::default(), Vec::new());
         rollout.applied.insert(AppliedRevision::default()).desired =
             running.map(|(_, secret)| desired(secret));
         rollout.is_rollback = running.is_some_and(|(revision, _)| revision > 2);
         let installation = InstalledRelease {
             rollout,
-            live: Snapshot::default(),
+            live: ReleaseObjectSnapshot::default(),
             succession: None,
             lacks_store: running.is_none(),
             applied_revision: running.map(|(revision, _)| revision),

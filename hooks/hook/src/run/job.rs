@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use k8s_openapi::api::core::v1::ConfigMap;
 use midships_client_kubernetes::{Error, Reason, degradation};
 use midships_engine::report::Outcome;
-use midships_operations_guards::Rollout;
+use midships_operations_guards::HelmRollout;
 
 use super::consent::{DataLossConsent, DataLossConsentInputs};
 use super::environment::Environment;
@@ -85,7 +85,8 @@ impl<'a, E: Environment> JobRun<'a, E> {
             desired = families::cluster(&file).unwrap_or(desired);
             (run.release, run.file) = (env.release(&file)?, file);
         }
-        let rollout = Rollout::new(desired, run.file.rendering.clone(), run.release.workloads());
+        let rollout =
+            HelmRollout::new(desired, run.file.rendering.clone(), run.release.workloads());
         let installation =
             InstalledRelease::read(env, rollout, run.file.revision, phase, succession)?;
         let found = DataLossConsentInputs {

@@ -1,6 +1,6 @@
 //! The ordered list of stages for each trigger of a Job. The module `stages` implements them.
 
-use midships_operations_guards::Stage as Guard;
+use midships_operations_guards::GuardStage as Guard;
 
 use crate::engine::succession::JobTrigger;
 use crate::input::arguments::{Action, Phase};

@@ -25,20 +25,8 @@ mod snapshot;
 pub mod steps;
 pub mod volumes;
 
-/// The former name of [`GuardOperation`].
-pub use operation::GuardOperation as Guard;
-/// The former name of [`GuardStage`].
-pub use operation::GuardStage as Stage;
 pub use operation::{GuardOperation, GuardStage};
 pub use plans::protection::{is_guarded, undrained};
 pub use plans::revisions::assume_relabeled;
-/// The former name of [`DeclaredStatefulSet`].
-pub use rollout::DeclaredStatefulSet as Workload;
-/// The former name of [`HelmRollout`].
-pub use rollout::HelmRollout as Rollout;
-pub use rollout::{AppliedRevision as Applied, AppliedRevision, DeclaredStatefulSet, HelmRollout};
-/// The former name of [`ReleaseObjectSnapshot`].
-pub use snapshot::ReleaseObjectSnapshot as Snapshot;
-/// The former name of [`SnapshotQuery`].
-pub use snapshot::SnapshotQuery as Scope;
+pub use rollout::{AppliedRevision, DeclaredStatefulSet, HelmRollout};
 pub use snapshot::{ReleaseObjectSnapshot, SnapshotQuery};

@@ -62,9 +62,6 @@ pub trait ObjectMetadataAccess {
     }
 }
 
-/// The former name of [`ObjectMetadataAccess`].
-pub use self::ObjectMetadataAccess as Object;
-
 impl<K: Metadata<Ty = ObjectMeta>> ObjectMetadataAccess for K {
     fn meta(&self) -> &ObjectMeta {
         self.metadata()

@@ -15,7 +15,6 @@ use crate::volumes;
 
 /// The point in a hook Job at which a [`GuardOperation`] runs.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum GuardStage {
     /// Protects StatefulSets from deletion. Runs before the checks, because a refused revision may
     /// be retried without hooks.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use midships_model::desired::DesiredRelease;
 use midships_model::fields::StorageMode;
-use midships_model::input::Rendering;
+use midships_model::input::RenderTimeInput;
 use midships_model::manifest::values::PvcFields;
 use midships_model::view::Storage;
 use serde_json::Value;
@@ -36,7 +36,6 @@ impl DeclaredStatefulSet {
 
     /// Sets whether each pod has its own Service. Redis Cluster servers may redirect clients to the
     /// DNS names of those Services.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_pod_services(mut self, has_pod_services: bool) -> Self {
         self.has_pod_services = has_pod_services;
@@ -52,7 +51,7 @@ impl DeclaredStatefulSet {
     }
 
     /// Returns this StatefulSet's PVC settings in a revision.
-    pub(crate) fn claims(&self, rendering: &Rendering) -> PvcFields {
+    pub(crate) fn claims(&self, rendering: &RenderTimeInput) -> PvcFields {
         rendering.claims(&self.section())
     }
 }
@@ -65,22 +64,20 @@ pub(crate) fn served_pod(service: &dyn ObjectMetadataAccess) -> Option<(&str, us
 
 /// The revision whose manifests are in the cluster.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct AppliedRevision {
     /// The applied revision's `desired.json`, or `None` if the file is missing.
     pub desired: Option<DesiredRelease<Value>>,
     /// The applied revision's `rendering.json`.
-    pub rendering: Rendering,
+    pub rendering: RenderTimeInput,
 }
 
 /// The Helm revision that is being deployed, and the revision that it replaces.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct HelmRollout {
     /// The new revision's `desired.json`, which holds its values.
     pub desired: DesiredRelease<Value>,
     /// The new revision's `rendering.json`, which describes the rendered manifests.
-    pub rendering: Rendering,
+    pub rendering: RenderTimeInput,
     /// The chart's default values.
     pub defaults: Value,
     /// The revision that is being replaced. `None` once the new manifests are applied.
@@ -96,7 +93,7 @@ impl HelmRollout {
     #[must_use]
     pub fn new(
         desired: DesiredRelease<Value>,
-        rendering: Rendering,
+        rendering: RenderTimeInput,
         workloads: Vec<DeclaredStatefulSet>,
     ) -> Self {
         Self {
@@ -233,7 +230,7 @@ pub(crate) mod tests {
         }));
         HelmRollout::new(
             desired,
-            Rendering::default(),
+            RenderTimeInput::default(),
             vec![DeclaredStatefulSet::new("server", "r-server", replicas)],
         )
     }

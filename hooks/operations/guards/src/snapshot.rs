@@ -13,7 +13,6 @@ use crate::objects::{ObjectMetadataAccess, REVISION, spec, template};
 
 /// Selects the Kubernetes objects to read into a [`ReleaseObjectSnapshot`]. The Job's Role allows exactly these.
 #[derive(Clone, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
-#[non_exhaustive]
 pub struct SnapshotQuery {
     /// The full name of the release.
     pub cluster: String,
@@ -31,7 +30,6 @@ pub struct SnapshotQuery {
 
 /// The Kubernetes objects of a release at one point in time.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct ReleaseObjectSnapshot {
     /// The release's StatefulSets.
     pub sets: Vec<StatefulSet>,

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use midships_client_kubernetes::Pvc;
-use midships_client_kubernetes::inventory::Volume;
+use midships_client_kubernetes::inventory::ObservedClaim;
 use midships_engine::step::{Direction, Limits, Responses, Step, Verdict};
 use midships_operations_workloads::verdict::{act, remembering, wait};
 use serde::{Deserialize, Serialize};
@@ -39,12 +39,8 @@ pub enum ObjectKind {
     Job,
 }
 
-/// The former name of [`ObjectKind`].
-pub use self::ObjectKind as Kind;
-
 /// An object that a step changes or deletes, with the metadata that it should have after a change.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct TargetObject {
     /// The object's Kubernetes kind.
     pub kind: ObjectKind,
@@ -65,9 +61,6 @@ pub struct TargetObject {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub resources: ResourcesByContainer,
 }
-
-/// The former name of [`TargetObject`].
-pub use self::TargetObject as Target;
 
 impl TargetObject {
     pub(crate) fn new(kind: ObjectKind, object: &dyn ObjectMetadataAccess) -> Self {
@@ -247,7 +240,7 @@ impl GuardStep {
                 .iter()
                 .find(|claim| claim.uid() == target.uid)
         };
-        let blank = || claim().filter(|claim| Volume::from((*claim).clone()).is_blank);
+        let blank = || claim().filter(|claim| ObservedClaim::from((*claim).clone()).is_blank);
         let delete = |claim: &PersistentVolumeClaim| Command::DeleteClaim(claim.clone().into());
         match self.goal {
             StepGoal::StatefulSetsOrphaned => Some(Command::Orphan(target.clone())),

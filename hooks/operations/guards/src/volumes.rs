@@ -19,15 +19,12 @@ use crate::steps::{ObjectKind, TargetObject};
 
 /// The StorageClass and size of a volume, in the notation of the Helm values.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct VolumeClassAndSize {
     /// `className`: empty for the cluster's default, and `-` for none.
     pub class: String,
     /// The requested size, in MiB.
     pub mebibytes: u64,
 }
-
-pub use self::VolumeClassAndSize as Shape;
 
 impl VolumeClassAndSize {
     fn of_spec(spec: &PersistentVolumeClaimSpec) -> Option<Self> {
@@ -79,7 +76,6 @@ impl VolumeClassAndSize {
 
 /// The planned replacement of a PVC by one with another StorageClass or a smaller size.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct VolumeReplacement {
     /// The name of the pod that uses the PVC.
     pub pod: String,
@@ -97,8 +93,6 @@ pub struct VolumeReplacement {
     /// expanded outside the chart.
     pub loses_growth: bool,
 }
-
-pub use self::VolumeReplacement as Move;
 
 fn is_bound(claim: &PersistentVolumeClaim) -> bool {
     claim
@@ -169,7 +163,6 @@ pub fn moves(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<VolumeR
 /// A StatefulSet with bound PVCs whose volume claim template gets another StorageClass, or a
 /// smaller size through `replaceVolumes`.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct ClaimTemplateChange<'a> {
     /// The top-level key of the values that holds the StatefulSet's `storage` settings.
     pub section: String,
@@ -177,9 +170,6 @@ pub struct ClaimTemplateChange<'a> {
     pub old: VolumeClassAndSize,
     set: &'a StatefulSet,
 }
-
-/// The former name of [`ClaimTemplateChange`].
-pub use self::ClaimTemplateChange as NewTemplate;
 
 /// Refuses a change of the access mode. A StatefulSet that is recreated for a new size or
 /// StorageClass would accept that change too, but its volumes may not support it.

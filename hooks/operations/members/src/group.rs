@@ -47,7 +47,6 @@ pub enum ReplicationRole {
 
 /// A server and its pod.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
 #[allow(
     clippy::struct_excessive_bools,
     reason = "they are observed independently"
@@ -131,7 +130,6 @@ pub struct GroupMember {
 
 /// The servers that hold the same data.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct ReplicationGroup {
     /// Its name in messages, such as `shard 0`.
     pub name: String,

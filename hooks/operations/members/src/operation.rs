@@ -12,7 +12,6 @@ use crate::switchover::{NextAction, releases, reopenings, stop_writes};
 
 /// The operation that a user has requested.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum MemberRequest {
     /// Makes a pod the master of its group. Without a pod name, every group switches to its best replica.
     Switchover(Option<String>),

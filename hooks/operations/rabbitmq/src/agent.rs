@@ -23,9 +23,6 @@ pub enum MembershipState {
     Removed,
 }
 
-/// The former name of [`MembershipState`].
-pub use self::MembershipState as Role;
-
 /// A temporary state of a node, which a hook Job sets through the node's agent. Only a node in
 /// `Normal` accepts client connections.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -39,9 +36,6 @@ pub enum NodeMode {
     /// The node starts without its peers for a forced recovery.
     Recovering,
 }
-
-/// The former name of [`NodeMode`].
-pub use self::NodeMode as Mode;
 
 /// The agent's state, stored on the data volume.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -69,9 +63,6 @@ pub struct VolumeRecord {
     pub next_cookie: Option<String>,
 }
 
-/// The former name of [`VolumeRecord`].
-pub use self::VolumeRecord as Record;
-
 /// The version and cluster view that a running server reports.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -81,9 +72,6 @@ pub struct ServerView {
     /// The cluster members that it knows.
     pub members: Vec<Node>,
 }
-
-/// The former name of [`ServerView`].
-pub use self::ServerView as Server;
 
 impl ServerView {
     /// Whether it lists `node` as a member.
@@ -128,9 +116,6 @@ pub struct AgentReport {
     /// A description of the agent's current activity, for messages.
     pub status: String,
 }
-
-/// The former name of [`AgentReport`].
-pub use self::AgentReport as Report;
 
 impl AgentReport {
     /// Whether the volume holds data of a cluster, or is about to.
@@ -190,9 +175,6 @@ pub enum AgentInstruction {
     /// keeps a delayed instruction from affecting a newer volume.
     Abandon(String),
 }
-
-/// The former name of [`AgentInstruction`].
-pub use self::AgentInstruction as Order;
 
 impl VolumeRecord {
     /// Applies a hook's instruction to this record. `cookie` is the digest of the Erlang cookie on

@@ -56,9 +56,6 @@ pub enum CliCommand {
     ForceLocalQueues,
 }
 
-/// The former name of [`CliCommand`].
-pub use self::CliCommand as Cli;
-
 impl CliCommand {
     /// The program and its arguments.
     #[must_use]

@@ -10,7 +10,7 @@ use midships_client_kubernetes::inventory::ReleaseInventory;
 use midships_client_kubernetes::{ConfigMap, Pod, Pvc, StatefulSet};
 use midships_client_rabbitmq::definitions::{DefinitionId, Definitions};
 use midships_client_rabbitmq::{FeatureFlag, Queue};
-use midships_engine::step::{Problem, Responses, Unanswered};
+use midships_engine::step::{Problem, RequestFailure, Responses};
 use midships_model::rabbitmq::MAX_REPLICAS;
 
 use crate::agent::{AgentReport, NodeMode, ServerView};
@@ -30,8 +30,8 @@ pub(crate) enum PendingReason {
 
 pub(crate) type Result<T> = std::result::Result<T, PendingReason>;
 
-impl From<Unanswered> for PendingReason {
-    fn from(Unanswered { object, why }: Unanswered) -> Self {
+impl From<RequestFailure> for PendingReason {
+    fn from(RequestFailure { object, why }: RequestFailure) -> Self {
         Self::Wait(format!("{object}: {why}"))
     }
 }

@@ -26,9 +26,6 @@ pub struct FormationInputs<'a> {
     pub peers: &'a BTreeMap<u32, AgentReport>,
 }
 
-/// The former name of [`FormationInputs`].
-pub use self::FormationInputs as Situation;
-
 /// The agent's next action.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum FormationDecision {
@@ -46,9 +43,6 @@ pub enum FormationDecision {
     /// clear [`VolumeRecord::restart`].
     Restart,
 }
-
-/// The former name of [`FormationDecision`].
-pub use self::FormationDecision as Decision;
 
 impl FormationInputs<'_> {
     /// Decides the next action from this pod's record and its peers' reports.

@@ -24,21 +24,7 @@ pub mod topology;
 mod vocabulary;
 
 pub use desired::DesiredRelease;
-/// The former name of [`DesiredRelease`].
-pub use desired::DesiredRelease as Desired;
 pub use names::NodeNames;
-/// The former name of [`NodeNames`].
-pub use names::NodeNames as Names;
-/// The former name of [`AdditionalPodCommand`].
-pub use vocabulary::AdditionalPodCommand as Action;
-/// The former name of [`AdditionalPodQuery`].
-pub use vocabulary::AdditionalPodQuery as Inspection;
-/// The former name of [`CommandActivity`].
-pub use vocabulary::CommandActivity as Activity;
-/// The former name of [`PodCommand`].
-pub use vocabulary::PodCommand as Write;
-/// The former name of [`PodQuery`].
-pub use vocabulary::PodQuery as Read;
 pub use vocabulary::{
     AdditionalPodCommand, AdditionalPodQuery, Answer, Command, CommandActivity, PodCommand,
     PodQuery, Query, StreamReplica,

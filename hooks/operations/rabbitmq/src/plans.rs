@@ -7,7 +7,7 @@ pub(crate) mod rollout;
 pub(crate) mod storage;
 pub(crate) mod version;
 
-use midships_client_kubernetes::inventory::Workload;
+use midships_client_kubernetes::inventory::ObservedStatefulSet;
 use midships_engine::step::Verdict;
 use midships_model::input::stored_values;
 use midships_model::view::ReleaseValues;
@@ -64,7 +64,7 @@ impl PlanContext<'_> {
     fn has_served(&self) -> bool {
         let cluster = &self.cluster;
         let is_member = |report: &AgentReport| report.record.role == MembershipState::Member;
-        let is_unknown = |workload: &Workload| {
+        let is_unknown = |workload: &ObservedStatefulSet| {
             (0..).zip(workload.pods()).any(|(ordinal, pod)| {
                 !cluster.reports.contains_key(&ordinal)
                     && !cluster.inventory.is_unused(workload, &pod)

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use midships_client_kubernetes::growth::OrphanPermit;
-use midships_client_kubernetes::inventory::{Change, ReleaseInventory};
+use midships_client_kubernetes::inventory::{ReleaseInventory, WorkloadChange};
 use midships_client_kubernetes::{self as kubernetes, ConfigMap};
 use midships_client_rabbitmq::definitions::{DefinitionId, Definitions};
 use midships_client_rabbitmq::{FeatureFlag, Queue};
@@ -55,7 +55,6 @@ pub enum PodQuery {
 /// Additional queries to one pod, sent through [`PodQuery::Inspect`]. The response is
 /// [`Answer::Names`] unless noted.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
-#[non_exhaustive]
 pub enum AdditionalPodQuery {
     /// The virtual hosts, and the hook's own permissions and parameters, as [`Answer::Definitions`].
     Bookkeeping,
@@ -81,7 +80,6 @@ pub enum AdditionalPodQuery {
 
 /// Additional commands for one pod, sent through [`PodCommand::Act`].
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum AdditionalPodCommand {
     /// Reports queues that lose their messages, in Events and in the release's status.
     RecordLoss {
@@ -146,7 +144,7 @@ pub enum Command {
     /// Expands a PVC or orphans pods.
     Kubernetes(kubernetes::Command),
     /// Evicts a pod, or deletes a StatefulSet or an unbound PVC.
-    Change(Box<Change>),
+    Change(Box<WorkloadChange>),
     /// Writes to one pod, in order, up to the first failure.
     Pod(u32, Vec<PodCommand>),
 }
@@ -183,8 +181,8 @@ impl PodCommand {
     }
 }
 
-impl From<Change> for Command {
-    fn from(change: Change) -> Self {
+impl From<WorkloadChange> for Command {
+    fn from(change: WorkloadChange) -> Self {
         Self::Change(Box::new(change))
     }
 }

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use midships_client_redis::migration::{LiveProgress, MigrationProgress, carry};
 use midships_client_redis::{CallError, Client, NodeId, Request, Slots};
-use midships_engine::step::{Direction, Memory, Responses, Step, Unanswered, Verdict};
+use midships_engine::step::{Direction, Memory, RequestFailure, Responses, Step, Verdict};
 use midships_model::redis::persistence::FsyncPolicy;
 use midships_operations_redis::flushing::FsyncPolicies;
 use midships_operations_redis::layout;
@@ -40,7 +40,7 @@ async fn look(client: &Client, step: &RedisStep) -> Responses<Query, Answer> {
                 continue;
             };
             let answer = client.call(address, request).await.map(Answer::Redis);
-            let unanswered = |error: CallError| Unanswered {
+            let unanswered = |error: CallError| RequestFailure {
                 object: address.clone(),
                 why: error.to_string(),
             };

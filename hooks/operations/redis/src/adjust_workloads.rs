@@ -4,9 +4,9 @@
 //! revision created, and Helm 3 keeps the fields that only it added, such as a wrong `nodeSelector`.
 
 use midships_client_kubernetes::inventory::ReleaseInventory;
-use midships_client_kubernetes::pinning::{Policy, Relocation};
-use midships_engine::step::{Limits, Operation, PlanningOutcome, Unanswered, Verdict};
-use midships_operations_workloads::reset::Reset;
+use midships_client_kubernetes::pinning::{MisplacedPodPolicy, NodePinningPolicy};
+use midships_engine::step::{Limits, Operation, PlanningOutcome, RequestFailure, Verdict};
+use midships_operations_workloads::reset::StatefulSetResets;
 
 use crate::desired::DesiredRelease;
 use crate::query::Observation;
@@ -43,7 +43,7 @@ impl ChangeStatefulSetsOperation {
     fn adjustment(
         &self,
         view: ObservationReader<'_>,
-    ) -> Result<Option<StatefulSetChange>, Unanswered> {
+    ) -> Result<Option<StatefulSetChange>, RequestFailure> {
         let desired = &self.desired;
         Ok(match self.task {
             StatefulSetChangeKind::Pin => self.pin(),
@@ -68,15 +68,15 @@ impl ChangeStatefulSetsOperation {
     fn pin(&self) -> Option<StatefulSetChange> {
         let requirements = &self.desired.requirements;
         let storage = requirements.host_path()?;
-        let policies = self.desired.shards.iter().map(|shard| Policy {
+        let policies = self.desired.shards.iter().map(|shard| NodePinningPolicy {
             set: self.desired.stateful_set(shard.number),
             replicas: i64::try_from(shard.servers.len()).unwrap_or(i64::MAX),
             lost_nodes: storage.lost_nodes.clone(),
             custom_affinity: requirements.has_node_affinity,
             relocation: if self.run == OperationTrigger::Before {
-                Relocation::Never
+                MisplacedPodPolicy::Never
             } else {
-                Relocation::Steer
+                MisplacedPodPolicy::Steer
             },
         });
         Some(StatefulSetChange::Pin(policies.collect()))
@@ -98,7 +98,7 @@ impl ChangeStatefulSetsOperation {
                 &requirements.sentinel_storage,
             )
         });
-        let mut reset = Reset::default();
+        let mut reset = StatefulSetResets::default();
         for (name, component, storage) in servers.chain(sentinels) {
             if let Some(storage) = storage {
                 reset.consider(

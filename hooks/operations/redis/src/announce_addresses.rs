@@ -9,7 +9,7 @@
 //! address, the change is undone without affecting clients. Before Redis 7.0, servers read these
 //! settings only at startup, so an upgrade that closes an announced port is refused.
 
-use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, Unanswered};
+use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, RequestFailure};
 use midships_operations_workloads::operation;
 
 use crate::announcement::AnnouncedAddress;
@@ -108,7 +108,7 @@ impl AnnounceAddresses {
     fn plan_after(
         &self,
         view: ObservationReader<'_>,
-    ) -> Result<PlanningOutcome<RedisStep>, Unanswered> {
+    ) -> Result<PlanningOutcome<RedisStep>, RequestFailure> {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         let pods = view.pods(&self.desired.full_name)?;
         let (mut names, mut changes) = (Vec::new(), Vec::new());

@@ -16,9 +16,6 @@ pub struct AnnouncedAddress {
     pub by_name: bool,
 }
 
-/// The former name of [`AnnouncedAddress`].
-pub use self::AnnouncedAddress as Announcement;
-
 impl AnnouncedAddress {
     /// Whether the server announces only its pod IP, as it does while a peer may be older than 7.0.
     pub(crate) fn is_nameless(&self) -> bool {

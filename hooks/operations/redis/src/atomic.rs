@@ -5,8 +5,8 @@
 //! killed, the migration continues, and the next run finds it.
 
 use midships_client_redis::migration::SlotMigrationTask;
-use midships_client_redis::{self as redis, NodeId, Request, SlotMigration, Stage};
-use midships_engine::step::{Memory, Problem, Unanswered, Verdict};
+use midships_client_redis::{self as redis, NodeId, Request, SlotMigration, SlotMigrationState};
+use midships_engine::step::{Memory, Problem, RequestFailure, Verdict};
 use midships_operations_workloads::verdict::wait_with;
 
 use crate::desired::Shard;
@@ -39,7 +39,7 @@ impl<'a> AtomicSlotMigrations<'a> {
     pub(crate) fn seen(
         landscape: &ClusterTopology<'a>,
         view: ObservationReader<'a>,
-    ) -> Result<Self, Unanswered> {
+    ) -> Result<Self, RequestFailure> {
         let (mut told, mut can) = (Vec::new(), true);
         for one in landscape.servers() {
             can &= !matches!(
@@ -65,7 +65,8 @@ impl<'a> AtomicSlotMigrations<'a> {
     fn under_way(&self) -> impl Iterator<Item = (&ServerClusterView<'a>, &'a SlotMigration)> {
         self.told.iter().flat_map(|(one, migrations)| {
             let under_way = migrations.iter();
-            let under_way = under_way.filter(|migration| migration.stage == Stage::UnderWay);
+            let under_way =
+                under_way.filter(|migration| migration.stage == SlotMigrationState::UnderWay);
             under_way.map(move |migration| (one, migration))
         })
     }
@@ -96,7 +97,8 @@ impl<'a> AtomicSlotMigrations<'a> {
                 continue;
             }
             let before = self.between(from, to);
-            let failed = |migration: &&&SlotMigration| migration.stage == Stage::Failed;
+            let failed =
+                |migration: &&&SlotMigration| migration.stage == SlotMigrationState::Failed;
             let failures = before.iter().take_while(failed).count();
             if let Some(last) = before.first().filter(failed) {
                 let words = self.failure_message(last);
@@ -170,8 +172,14 @@ impl<'a> AtomicSlotMigrations<'a> {
 fn batch_size(history: &[&SlotMigration]) -> usize {
     let slots = |one: &SlotMigration| usize::from(one.slots.len());
     match history.first() {
-        Some(last) if last.stage == Stage::Failed => (slots(last) / 4).max(1),
-        Some(last) if history.iter().any(|one| one.stage == Stage::Failed) => slots(last) * 2,
+        Some(last) if last.stage == SlotMigrationState::Failed => (slots(last) / 4).max(1),
+        Some(last)
+            if history
+                .iter()
+                .any(|one| one.stage == SlotMigrationState::Failed) =>
+        {
+            slots(last) * 2
+        }
         _ => usize::MAX,
     }
 }

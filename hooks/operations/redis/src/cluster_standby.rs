@@ -15,7 +15,7 @@ mod saving;
 mod site;
 mod step;
 
-use midships_client_redis::Information;
+use midships_client_redis::InfoFields;
 use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome};
 use midships_model::manifest::values::ClusterReplication;
 use midships_model::redis::replication::Role;
@@ -24,8 +24,6 @@ pub use self::command::SiteCommand;
 use self::plans::{SiteOperation, SiteOperationKind};
 use self::site::ClusterSite;
 pub use self::site::configuration;
-/// The former name of [`RoleChangeStep`].
-pub use self::step::RoleChangeStep as OwnStep;
 pub use self::step::{RoleChangeStep, SiteStep};
 use crate::desired::{DesiredRelease, TopologyKind};
 use crate::formats::ProductMinorVersion;
@@ -102,7 +100,7 @@ pub fn repairs(desired: &DesiredRelease) -> Operations {
 
 /// Why a running server cannot load the files of a product and version, if it cannot.
 #[must_use]
-pub fn incompatibility(server: &Information, product: &str, version: &str) -> Option<String> {
+pub fn incompatibility(server: &InfoFields, product: &str, version: &str) -> Option<String> {
     let (reader, writer) = (
         ProductMinorVersion::running(server)?,
         ProductMinorVersion::recorded(product, version)?,

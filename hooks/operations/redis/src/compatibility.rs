@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use midships_client_redis::{self as redis, Request};
-use midships_engine::step::{Problem, Unanswered};
+use midships_engine::step::{Problem, RequestFailure};
 
 use crate::desired::{DesiredRelease, Server};
 use crate::formats::ProductMinorVersion;
@@ -22,7 +22,7 @@ fn names<'a>(
     server: &Server,
     request: Request,
     view: ObservationReader<'a>,
-) -> Result<&'a BTreeSet<String>, Unanswered> {
+) -> Result<&'a BTreeSet<String>, RequestFailure> {
     match view.answer(server, request)? {
         redis::Answer::Names(names) => Ok(names),
         _ => Err(another(server)),
@@ -32,7 +32,7 @@ fn names<'a>(
 fn version(
     server: &Server,
     view: ObservationReader<'_>,
-) -> Result<ProductMinorVersion, Unanswered> {
+) -> Result<ProductMinorVersion, RequestFailure> {
     ProductMinorVersion::running(view.program(server)?).ok_or_else(|| another(server))
 }
 
@@ -41,7 +41,7 @@ fn version(
 pub(crate) fn mixed<'a>(
     servers: impl Iterator<Item = &'a Server>,
     view: ObservationReader<'_>,
-) -> Result<Option<Problem>, Unanswered> {
+) -> Result<Option<Problem>, RequestFailure> {
     let mut first: Option<(&str, String)> = None;
     for server in servers {
         let mut runs = version(server, view)?.to_string();
@@ -71,7 +71,7 @@ pub(crate) fn broken_indexes(
     server: &Server,
     fills_new_shard: bool,
     view: ObservationReader<'_>,
-) -> Result<Option<Problem>, Unanswered> {
+) -> Result<Option<Problem>, RequestFailure> {
     let (runs, indexes) = (
         version(server, view)?,
         names(server, Request::SearchIndexes, view)?.len(),

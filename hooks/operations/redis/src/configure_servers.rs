@@ -10,8 +10,8 @@
 
 use std::collections::BTreeMap;
 
-use midships_client_redis::Information;
-use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, Unanswered};
+use midships_client_redis::InfoFields;
+use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, RequestFailure};
 use midships_model::redis::version::Version;
 use midships_operations_workloads::operation;
 
@@ -55,7 +55,7 @@ impl ConfigureServers {
     }
 
     /// The servers that will not be restarted, because their pods are on the current revision.
-    fn not_restarting(&self, view: ObservationReader<'_>) -> Result<Vec<&Server>, Unanswered> {
+    fn not_restarting(&self, view: ObservationReader<'_>) -> Result<Vec<&Server>, RequestFailure> {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         let pods = view.pods(&self.desired.full_name)?;
         let mut going_on = Vec::new();
@@ -158,15 +158,15 @@ impl ConfigureServers {
 }
 
 /// The error for a server that is not ready yet.
-fn unready(server: &Server, why: &str) -> Unanswered {
-    Unanswered {
+fn unready(server: &Server, why: &str) -> RequestFailure {
+    RequestFailure {
         object: format!("pod {}", server.pod),
         why: why.to_owned(),
     }
 }
 
 /// Whether a server runs the product and the major and minor version of `version`.
-fn runs_release_line(program: &Information, version: Version) -> bool {
+fn runs_release_line(program: &InfoFields, version: Version) -> bool {
     let valkey = program.text("valkey_version");
     let (product, runs) = match valkey {
         Some(runs) => ("Valkey", Some(runs)),
@@ -252,7 +252,7 @@ mod tests {
 
     #[test]
     fn servers_are_known_by_product_and_version() {
-        let program = |text: &str| Information::of(text);
+        let program = |text: &str| InfoFields::of(text);
         let seven = program("redis_version:7.0.15\r\n");
         assert!(runs_release_line(&seven, Version::Redis7_0));
         assert!(!runs_release_line(&seven, Version::Redis6_2));

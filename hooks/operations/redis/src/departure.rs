@@ -1,9 +1,9 @@
 //! Decides which servers a scale-in needs, so that it does not wait for a pod that is down and has no data of its own.
 
 use midships_client_kubernetes::DataVolume;
-use midships_client_redis::{Migration, Node};
+use midships_client_redis::{MigrationDirection, Node};
 use midships_engine::remedy::Remedy::Upgrade;
-use midships_engine::step::Unanswered;
+use midships_engine::step::RequestFailure;
 
 use crate::desired::{Server, Shard};
 use crate::view::{ClusterTopology, ObservationReader, ask_nodes, ask_pods, ask_stateful_sets};
@@ -48,7 +48,7 @@ impl ScaleInServers {
         standing: &[Shard],
         leaves: impl Fn(&Shard, &Server) -> bool,
         view: ObservationReader<'_>,
-    ) -> Result<Self, Vec<Unanswered>> {
+    ) -> Result<Self, Vec<RequestFailure>> {
         let landscape = view.answering(standing);
         let is_formed = !landscape.assigned().is_empty();
         // Treat the cluster as never created only if no slot is assigned and all servers of shards
@@ -160,7 +160,8 @@ fn owns_nothing<'a>(shard: &'a Shard, landscape: &ClusterTopology<'a>) -> bool {
         let mut migrations = landscape
             .servers()
             .flat_map(|one| one.myself().migrations.values());
-        migrations.any(|migration| matches!(migration, Migration::To(id) if *id == node.id))
+        migrations
+            .any(|migration| matches!(migration, MigrationDirection::To(id) if *id == node.id))
     };
     let is_of = |other: &'a Shard, node: &Node| {
         let pod = node

@@ -9,7 +9,7 @@ use midships_model::fields::{Storage, StorageMode};
 use midships_model::manifest::values::{ClientRedirectFields, ClusterReplication};
 use midships_model::redis::cluster_standby::SAVE_POINTS;
 use midships_model::redis::replication::Role;
-use midships_model::redis::servers::Servers;
+use midships_model::redis::servers::ServerValues;
 use midships_model::redis::settings::ONLINE;
 use midships_model::redis::version::Version;
 use midships_model::redis::{PORT, TLS_PORT};
@@ -38,9 +38,6 @@ pub enum TopologyKind {
     Watched(Watch),
 }
 
-/// The former name of [`TopologyKind`].
-pub use self::TopologyKind as Kind;
-
 /// Which passwords the release's Secret provides for authentication.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -52,9 +49,6 @@ pub enum ProvidedPasswords {
     /// The current password and the previous one, which clients may still use.
     WithPrevious,
 }
-
-/// The former name of [`ProvidedPasswords`].
-pub use self::ProvidedPasswords as Shown;
 
 /// The Sentinels that monitor a master and its replicas.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -77,9 +71,6 @@ pub enum ExternalAccess {
     /// Servers announce node ports. Maps each announce setting to the port of the first server.
     NodePorts(BTreeMap<&'static str, u16>),
 }
-
-/// The former name of [`ExternalAccess`].
-pub use self::ExternalAccess as Outside;
 
 /// The desired state of a Redis release, derived from its values.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -124,9 +115,6 @@ pub struct DesiredRelease {
     pub requirements: ServerRequirements,
 }
 
-/// The former name of [`DesiredRelease`].
-pub use self::DesiredRelease as Desired;
-
 impl DesiredRelease {
     /// Builds the desired state of a Redis Cluster release.
     #[must_use]
@@ -163,7 +151,6 @@ impl DesiredRelease {
     }
 
     /// Applies `shards.allowSearchIndexes`, and `shards.announceHostnames` unless other values already decide what the servers announce.
-    #[doc(hidden)]
     #[must_use]
     pub fn redirecting(mut self, redirects: ClientRedirectFields) -> Self {
         self.requirements.allows_search_indexes = redirects.allow_search_indexes;
@@ -176,7 +163,6 @@ impl DesiredRelease {
 
     /// Whether a cluster redirects clients to pod IPs, although its Redis version could announce
     /// hostnames.
-    #[doc(hidden)]
     #[must_use]
     pub fn redirects_to_pod_ips(&self) -> bool {
         self.kind == TopologyKind::Cluster
@@ -235,7 +221,7 @@ impl DesiredRelease {
     }
 
     /// Fills in the fields that all Redis charts share.
-    fn without_servers<V: Servers>(
+    fn without_servers<V: ServerValues>(
         file: &midships_model::desired::DesiredRelease<V>,
         kind: TopologyKind,
         revision: Option<u64>,

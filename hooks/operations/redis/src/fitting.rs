@@ -1,7 +1,7 @@
 //! Checks that the target masters of a slot migration have enough memory for the incoming keys.
 
-use midships_client_redis::{self as redis, Information, Request, Slot, Slots};
-use midships_engine::step::{Problem, Unanswered};
+use midships_client_redis::{self as redis, InfoFields, Request, Slot, Slots};
+use midships_engine::step::{Problem, RequestFailure};
 
 use crate::desired::Server;
 use crate::shard_slots::ShardSlots;
@@ -47,7 +47,7 @@ fn changes<'a>(
 fn at_risk<'a>(
     changes: &'a [MasterSlotChange<'a>],
     view: ObservationReader<'_>,
-) -> Result<Vec<&'a MasterSlotChange<'a>>, Unanswered> {
+) -> Result<Vec<&'a MasterSlotChange<'a>>, RequestFailure> {
     let mut at_risk = Vec::new();
     for taker in changes.iter().filter(|one| !one.gained.is_empty()) {
         let memory = view.memory(taker.master)?;
@@ -95,7 +95,7 @@ pub(crate) fn overfull(
     before: &[ShardSlots],
     after: &[ShardSlots],
     view: ObservationReader<'_>,
-) -> Result<Option<Problem>, Unanswered> {
+) -> Result<Option<Problem>, RequestFailure> {
     let changes = changes(landscape, before, after);
     for taker in at_risk(&changes, view)? {
         let memory = view.memory(taker.master)?;
@@ -153,13 +153,13 @@ pub(crate) fn overfull(
 }
 
 /// Whether a server is within 5% of rejecting writes, migrated keys included.
-pub(crate) fn is_full(memory: &Information) -> bool {
+pub(crate) fn is_full(memory: &InfoFields) -> bool {
     bound(memory).is_some_and(|bound| used(memory) >= bound - bound / 20)
 }
 
 /// The memory usage above which a server rejects writes, or `None` if it has no limit or may evict
 /// any key.
-fn bound(memory: &Information) -> Option<u64> {
+fn bound(memory: &InfoFields) -> Option<u64> {
     let evicts = memory
         .text("maxmemory_policy")
         .is_some_and(|policy| policy.starts_with("allkeys-"));
@@ -167,11 +167,11 @@ fn bound(memory: &Information) -> Option<u64> {
 }
 
 /// The memory that counts against `maxmemory`.
-pub(crate) fn used(memory: &Information) -> u64 {
+pub(crate) fn used(memory: &InfoFields) -> u64 {
     number(memory, "used_memory").saturating_sub(number(memory, "mem_not_counted_for_evict"))
 }
 
 /// Reads a numeric `INFO` field that every version reports, or 0 if it is missing.
-pub(crate) fn number(memory: &Information, name: &str) -> u64 {
+pub(crate) fn number(memory: &InfoFields, name: &str) -> u64 {
     memory.value(name).unwrap_or(0)
 }

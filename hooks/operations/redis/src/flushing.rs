@@ -30,9 +30,6 @@ pub struct FsyncPolicies {
     pub otherwise: FsyncPolicy,
 }
 
-/// The former name of [`FsyncPolicies`].
-pub use self::FsyncPolicies as Flushing;
-
 impl FsyncPolicies {
     /// Chooses the policies for a migration between `shards`. Returns `None` without an AOF.
     ///

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use midships_client_redis::Information;
+use midships_client_redis::InfoFields;
 use midships_model::redis::version::Version;
 
 /// A product with its major and minor version.
@@ -15,7 +15,7 @@ pub(crate) struct ProductMinorVersion {
 
 impl ProductMinorVersion {
     /// The product and the major and minor version of a running server, from `INFO server`.
-    pub(crate) fn running(program: &Information) -> Option<Self> {
+    pub(crate) fn running(program: &InfoFields) -> Option<Self> {
         let valkey = program.text("valkey_version");
         Some(Self {
             is_valkey: valkey.is_some(),
@@ -104,7 +104,7 @@ mod tests {
             ("redis_version:7.4.1", Version::Valkey9_0, "", false),
             ("valkey_version:9.0.0", Version::Redis8_0, "", false),
         ] {
-            let writer = ProductMinorVersion::running(&Information::of(runs)).unwrap();
+            let writer = ProductMinorVersion::running(&InfoFields::of(runs)).unwrap();
             let reader = ProductMinorVersion::wanted(version, tag).unwrap();
             assert_eq!(reader.reads(writer), reads, "{writer} to {reader}");
         }

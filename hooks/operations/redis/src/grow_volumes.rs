@@ -1,10 +1,10 @@
 //! `grow_volumes`: expands the volumes of servers and Sentinels before Helm applies the new size. No pod restarts.
 
 use midships_client_kubernetes::StatefulSet;
-use midships_client_kubernetes::growth::{GrownClaim, ResizedStatefulSet};
+use midships_client_kubernetes::growth::{DesiredClaimSize, ResizedStatefulSet};
 use midships_engine::step::{Operation, Phase, PlanningOutcome};
 use midships_operations_workloads::operation;
-use midships_operations_workloads::volumes::{Planner, UNCHANGED, has_bound_claim};
+use midships_operations_workloads::volumes::{ExpansionPlanner, UNCHANGED, has_bound_claim};
 
 use crate::desired::DesiredRelease;
 use crate::query::Observation;
@@ -31,7 +31,7 @@ impl GrowVolumes {
     }
 }
 
-impl Planner for GrowVolumes {
+impl ExpansionPlanner for GrowVolumes {
     type Step = RedisStep;
 
     fn wanted(&self, set: &StatefulSet) -> Option<(u64, &'static str)> {
@@ -43,7 +43,7 @@ impl Planner for GrowVolumes {
             .then_some((self.desired.sentinel_mebibytes?, "sentinels.storage.size"))
     }
 
-    fn expand(&self, claims: Vec<GrownClaim>) -> RedisStep {
+    fn expand(&self, claims: Vec<DesiredClaimSize>) -> RedisStep {
         let cluster = self.desired.full_name.clone();
         RedisStep::ClaimsGrown { cluster, claims }
     }

@@ -5,7 +5,7 @@
 mod tests;
 
 use midships_client_kubernetes::Pod;
-use midships_client_redis::Information;
+use midships_client_redis::InfoFields;
 
 use crate::desired::{Server, Shard, Watch};
 use crate::view::{ClusterTopology, ObservationReader, describe_failures};
@@ -20,9 +20,6 @@ pub struct EvictionPermit {
     pod: String,
     uid: String,
 }
-
-/// The former name of [`EvictionPermit`].
-pub use self::EvictionPermit as Clearance;
 
 impl EvictionPermit {
     fn of(pod: &Pod) -> Self {
@@ -223,7 +220,7 @@ pub fn may_replace(
 }
 
 /// Whether a Sentinel would promote the replica that it describes with these fields.
-fn is_failover_candidate(replica: &Information) -> bool {
+fn is_failover_candidate(replica: &InfoFields) -> bool {
     let is_linked = replica.text("master-link-status") == Some("ok");
     let priority = replica.value("slave-priority").unwrap_or(0u32);
     replica.text("flags") == Some("slave") && is_linked && priority > 0

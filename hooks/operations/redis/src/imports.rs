@@ -4,7 +4,7 @@
 //! the keys (redis/redis#16176). No check can rule that out: any client's long script makes the target respond with `BUSY`.
 //! Canceling is safe at any time, because it goes to the target, which alone decides whether it takes the slots over.
 
-use midships_client_redis::{self as redis, Request, Stage};
+use midships_client_redis::{self as redis, Request, SlotMigrationState};
 
 use crate::view::{ClusterTopology, ObservationReader};
 use crate::vocabulary::Command;
@@ -22,7 +22,9 @@ pub(crate) fn cancellations(
             continue;
         };
         for import in imports {
-            if import.stage == Stage::UnderWay && import.to.as_ref() == Some(&one.myself().id) {
+            if import.stage == SlotMigrationState::UnderWay
+                && import.to.as_ref() == Some(&one.myself().id)
+            {
                 let request = Request::CancelImport(import.name.clone());
                 commands.push(Command::redis(&one.server.address, request));
             }

@@ -17,9 +17,6 @@ pub struct SlotMove {
     pub slots: Slots,
 }
 
-/// The former name of [`SlotMove`].
-pub use self::SlotMove as Move;
-
 /// A master and the number of slots that it must give or receive.
 struct SlotQuota<'a> {
     id: &'a NodeId,

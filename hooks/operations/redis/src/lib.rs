@@ -59,14 +59,6 @@ pub mod view;
 pub mod vocabulary;
 mod waits;
 
-/// The former name of [`DesiredRelease`].
-pub use desired::DesiredRelease as Desired;
-/// The former name of [`ExternalAccess`].
-pub use desired::ExternalAccess as Outside;
-/// The former name of [`ProvidedPasswords`].
-pub use desired::ProvidedPasswords as Shown;
-/// The former name of [`TopologyKind`].
-pub use desired::TopologyKind as Kind;
 pub use desired::{
     DesiredRelease, ExternalAccess, ProvidedPasswords, Server, Shard, TopologyKind, Watch,
 };
@@ -76,22 +68,16 @@ pub use vocabulary::{Answer, Command, Query};
 /// and crash-looping pods.
 pub mod dead_pods {
     pub use crate::steps::dead_pods::ReleasePods;
-    /// The former name of [`ReleasePods`].
-    pub use crate::steps::dead_pods::ReleasePods as Fleet;
 }
 
 /// Exports the data that the journal stores for the step `watched_master_stays`, which prepares the
 /// scale-in of a Sentinel release.
 pub mod leaving {
     pub use crate::steps::leaving::SentinelScaleIn;
-    /// The former name of [`SentinelScaleIn`].
-    pub use crate::steps::leaving::SentinelScaleIn as Leaving;
 }
 
 /// Exports the data that the journal stores for the step `workloads_adjusted`, which edits or
 /// deletes StatefulSets.
 pub mod workloads {
     pub use crate::steps::workloads::StatefulSetChange;
-    /// The former name of [`StatefulSetChange`].
-    pub use crate::steps::workloads::StatefulSetChange as Adjustment;
 }

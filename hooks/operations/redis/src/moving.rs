@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use midships_client_redis::migration::{MigrationPeer, SlotMigrationTask};
-use midships_client_redis::{Migration, NodeId, Request, Slot, Slots};
-use midships_engine::step::{Problem, Unanswered, Verdict};
+use midships_client_redis::{MigrationDirection, NodeId, Request, Slot, Slots};
+use midships_engine::step::{Problem, RequestFailure, Verdict};
 use midships_operations_workloads::verdict::{act, wait_with};
 
 use crate::atomic::AtomicSlotMigrations;
@@ -96,7 +96,7 @@ pub(crate) fn reopened(landscape: &ClusterTopology<'_>) -> Vec<Command> {
     let mut open: BTreeMap<_, Slots> = BTreeMap::new();
     for target in masters() {
         for (slot, migration) in &target.myself().migrations {
-            let Migration::From(former) = migration else {
+            let MigrationDirection::From(former) = migration else {
                 continue;
             };
             let mut owners = masters().filter(|one| one.myself().slots.contains(*slot));
@@ -111,7 +111,7 @@ pub(crate) fn reopened(landscape: &ClusterTopology<'_>) -> Vec<Command> {
             let known = target.nodes.others.get(&owner.myself().id);
             let is_settled = match owner.myself().migrations.get(slot) {
                 None => false,
-                Some(Migration::To(id)) if *id == target.myself().id => {
+                Some(MigrationDirection::To(id)) if *id == target.myself().id => {
                     known.is_some_and(|owner| owner.slots.contains(*slot))
                 }
                 Some(_) => true,
@@ -152,7 +152,7 @@ pub(crate) fn repair(
     landscape: &ClusterTopology<'_>,
     view: ObservationReader<'_>,
     seen: &Observation,
-) -> Result<Verdict<Command>, Unanswered> {
+) -> Result<Verdict<Command>, RequestFailure> {
     let migrations = AtomicSlotMigrations::seen(landscape, view)?;
     if migrations.is_under_way() {
         // Wait until the atomic migration ends before looking for misplaced keys, because its
@@ -353,7 +353,7 @@ fn foreign_migration(
 ) -> Option<Problem> {
     for holder in holders {
         for (slot, migration) in &holder.master.myself().migrations {
-            if let Migration::To(id) = migration
+            if let MigrationDirection::To(id) = migration
                 && holder.has().contains(*slot)
                 && destination(landscape, holders, id).is_none()
             {
@@ -408,7 +408,7 @@ fn open_slots(
     let mut sent = Slots::default();
     for (from, holder) in holders.iter().enumerate() {
         for (slot, migration) in &holder.master.myself().migrations {
-            if let Migration::To(id) = migration
+            if let MigrationDirection::To(id) = migration
                 && holder.has().contains(*slot)
                 && let Some(to) = destination(landscape, holders, id).filter(|to| *to != from)
                 && is_sent(holder, &holders[to], *slot)
@@ -436,7 +436,7 @@ fn open_slots(
 /// Whether the master `from` has been the only source of a migrating slot. That is the case unless
 /// the master `to` marks the slot as importing from another node.
 fn is_sent(from: &ShardMaster<'_>, to: &ShardMaster<'_>, slot: Slot) -> bool {
-    !matches!(to.master.myself().migrations.get(&slot), Some(Migration::From(id)) if id != from.id())
+    !matches!(to.master.myself().migrations.get(&slot), Some(MigrationDirection::From(id)) if id != from.id())
 }
 
 /// The commands that clear the migrating or importing state of slots whose ownership has already
@@ -452,8 +452,8 @@ fn leftovers(landscape: &ClusterTopology<'_>) -> Vec<Command> {
             .migrations
             .iter()
             .filter_map(|(slot, migration)| match migration {
-                Migration::To(_) => (!one.myself().slots.contains(*slot)).then_some(*slot),
-                Migration::From(_) => one.myself().slots.contains(*slot).then_some(*slot),
+                MigrationDirection::To(_) => (!one.myself().slots.contains(*slot)).then_some(*slot),
+                MigrationDirection::From(_) => one.myself().slots.contains(*slot).then_some(*slot),
             });
         let over: Slots = over.collect();
         if !over.is_empty() {

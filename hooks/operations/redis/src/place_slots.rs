@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use midships_client_redis::{NodeId, Slot, Slots};
-use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome, Problem, Unanswered};
+use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome, Problem, RequestFailure};
 
 use crate::departure::{self, ScaleInServers};
 use crate::desired::{DesiredRelease, SHARD_LABEL, Shard};
@@ -33,9 +33,6 @@ pub enum MigrationPurpose {
     RebalanceSlots,
 }
 
-/// The former name of [`MigrationPurpose`].
-pub use self::MigrationPurpose as Placing;
-
 /// Migrates slots for a scale-in or a scale-out.
 #[derive(Clone, Debug)]
 pub struct MigrateSlotsOperation {
@@ -44,9 +41,6 @@ pub struct MigrateSlotsOperation {
     phase: Phase,
     may_defer: bool,
 }
-
-/// The former name of [`MigrateSlotsOperation`].
-pub use self::MigrateSlotsOperation as PlaceSlots;
 
 /// The slots of each shard before and after the operation.
 struct SlotRedistribution {
@@ -160,7 +154,7 @@ impl MigrateSlotsOperation {
         before: &[ShardSlots],
         after: &[ShardSlots],
         view: ObservationReader<'_>,
-    ) -> Result<Option<Problem>, Unanswered> {
+    ) -> Result<Option<Problem>, RequestFailure> {
         if before == after {
             return Ok(None);
         }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_client_redis::Information;
+use midships_client_redis::InfoFields;
 use midships_engine::step::PlanningOutcome;
 use midships_model::redis::replication::Role;
 
@@ -36,7 +36,7 @@ pub(crate) const PLANNER: Planner = Planner {
 /// The start script deliberately uses other values until a server has joined replication, so a
 /// replica's settings are corrected only after its first sync.
 #[must_use]
-pub fn settings(desired: &DesiredRelease, replication: &Information) -> BTreeMap<String, String> {
+pub fn settings(desired: &DesiredRelease, replication: &InfoFields) -> BTreeMap<String, String> {
     let mut settings = BTreeMap::new();
     if desired.watch().is_none() || desired.is_standby() {
         return settings;

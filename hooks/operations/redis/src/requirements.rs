@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use midships_model::fields::{Storage, StorageMode};
 use midships_model::redis::persistence::PersistenceMode;
 use midships_model::redis::replication::Replication;
-use midships_model::redis::servers::Groups;
+use midships_model::redis::servers::SharedFieldGroups;
 use midships_model::redis::takeover::TakeoverSettings;
 use midships_model::zones::Zones;
 
@@ -47,9 +47,6 @@ pub struct ServerRequirements {
     pub zones: Zones,
 }
 
-/// The former name of [`ServerRequirements`].
-pub use self::ServerRequirements as Requirements;
-
 impl ServerRequirements {
     /// The storage of the servers, if it is HostPath.
     pub(crate) fn host_path(&self) -> Option<&Storage> {
@@ -58,7 +55,7 @@ impl ServerRequirements {
             .filter(|storage| storage.mode == StorageMode::HostPath)
     }
 
-    pub(crate) fn of(groups: &Groups<'_>, templates: &BTreeMap<String, String>) -> Self {
+    pub(crate) fn of(groups: &SharedFieldGroups<'_>, templates: &BTreeMap<String, String>) -> Self {
         let persistence = groups.persistence;
         Self {
             databases: Some(groups.tuning.databases),

@@ -5,7 +5,7 @@
 //! replica itself. Clients pause during the switchover, and no acknowledged write is lost. Roles
 //! are read again at every observation.
 
-use midships_engine::step::{Operation, Phase, PlanningOutcome, Unanswered};
+use midships_engine::step::{Operation, Phase, PlanningOutcome, RequestFailure};
 use midships_operations_workloads::operation;
 
 use crate::desired::DesiredRelease;
@@ -31,7 +31,10 @@ impl RestartNodes {
     }
 
     /// The servers on an outdated revision, in shard order, each with whether it is a master.
-    fn outdated(&self, view: ObservationReader<'_>) -> Result<Vec<(bool, Renewal)>, Unanswered> {
+    fn outdated(
+        &self,
+        view: ObservationReader<'_>,
+    ) -> Result<Vec<(bool, Renewal)>, RequestFailure> {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         let pods = view.pods(&self.desired.full_name)?;
         let mut outdated = Vec::new();

@@ -6,7 +6,7 @@
 //! switches over before it stops. A standalone server is down while it restarts.
 
 use midships_client_kubernetes::{Pod, StatefulSet};
-use midships_engine::step::{Operation, Phase, PlanningOutcome, Unanswered};
+use midships_engine::step::{Operation, Phase, PlanningOutcome, RequestFailure};
 use midships_operations_workloads::operation;
 
 use crate::desired::{DesiredRelease, Server};
@@ -40,7 +40,7 @@ impl RestartServers {
         stateful_set: &str,
         sets: &[StatefulSet],
         pods: &[Pod],
-    ) -> Result<Vec<Renewal>, Unanswered> {
+    ) -> Result<Vec<Renewal>, RequestFailure> {
         let mut outdated = Vec::new();
         for server in servers {
             if is_outdated(server, stateful_set, sets, pods)? {
@@ -61,7 +61,7 @@ impl RestartServers {
         self.desired.servers().cloned().collect()
     }
 
-    fn steps(&self, view: ObservationReader<'_>) -> Result<Vec<RedisStep>, Unanswered> {
+    fn steps(&self, view: ObservationReader<'_>) -> Result<Vec<RedisStep>, RequestFailure> {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         let pods = view.pods(&self.desired.full_name)?;
         let servers = self.servers();

@@ -10,7 +10,7 @@
 
 use midships_client_redis::PasswordHolder;
 use midships_client_redis::connection::is_about_credentials;
-use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, Unanswered, Verdict};
+use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, RequestFailure, Verdict};
 use midships_operations_workloads::operation;
 
 use crate::check_access::rejected_password;
@@ -18,8 +18,6 @@ use crate::desired::{DesiredRelease, ProvidedPasswords, Server, TopologyKind};
 use crate::query::Observation;
 use crate::steps::RedisStep;
 pub use crate::steps::passwords::RotationTargets;
-/// The former name of [`RotationTargets`].
-pub use crate::steps::passwords::RotationTargets as Told;
 use crate::steps::passwords::TAKEN;
 use crate::survey::{absent, nothing};
 use crate::view::{
@@ -82,7 +80,10 @@ impl RotatePasswords {
 
     /// The servers and Sentinels to configure: those with ready pods. The others read the Secret
     /// when they start.
-    fn rotation_targets(&self, view: ObservationReader<'_>) -> Result<RotationTargets, Unanswered> {
+    fn rotation_targets(
+        &self,
+        view: ObservationReader<'_>,
+    ) -> Result<RotationTargets, RequestFailure> {
         let pods = view.pods(&self.desired.full_name)?;
         let is_ready = |server: &Server| {
             let mut pods = pods.iter().filter(|pod| pod.ready && !pod.terminating);

@@ -24,10 +24,11 @@ mod world;
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_redis::{
-    self as redis, Migration, NodeId, Password, Passwords, Role, Slot, SlotMigration, Slots,
+    self as redis, MigrationDirection, NodeId, PasswordMatch, PasswordRotationState, Role, Slot,
+    SlotMigration, Slots,
 };
 use midships_engine::step::Moment;
-use midships_model::redis::servers::Servers;
+use midships_model::redis::servers::ServerValues;
 use midships_model::redis::version::Version;
 
 use crate::desired::{
@@ -117,12 +118,15 @@ impl PasswordState {
     /// The response to a password query.
     fn told(self, shown: ProvidedPasswords) -> redis::Answer {
         let before = match shown {
-            ProvidedPasswords::WithPrevious => Password::Previous,
-            ProvidedPasswords::Alone | ProvidedPasswords::Nothing => Password::Other,
+            ProvidedPasswords::WithPrevious => PasswordMatch::Previous,
+            ProvidedPasswords::Alone | ProvidedPasswords::Nothing => PasswordMatch::Other,
         };
-        let taken = [(self.takes, Password::Current), (self.takes_before, before)];
+        let taken = [
+            (self.takes, PasswordMatch::Current),
+            (self.takes_before, before),
+        ];
         let taken = taken.into_iter().filter(|(is_taken, _)| *is_taken);
-        redis::Answer::Passwords(Passwords {
+        redis::Answer::Passwords(PasswordRotationState {
             taken: taken.map(|(_, password)| password).collect(),
             shows: self.shows,
         })
@@ -157,7 +161,7 @@ struct SimulatedServer {
     epoch: u64,
     number: usize,
     keys: BTreeMap<Slot, Keys>,
-    migrations: BTreeMap<Slot, Migration>,
+    migrations: BTreeMap<Slot, MigrationDirection>,
     /// The slots that this server is importing and whose new owner it was told about after a
     /// failover of their source.
     recognized: Slots,
@@ -227,9 +231,6 @@ pub struct SimulatedCluster {
     flushes: BTreeSet<String>,
     breach: Option<String>,
 }
-
-/// The former name of [`SimulatedCluster`].
-pub use self::SimulatedCluster as Cluster;
 
 /// An example cluster with `shards` shards and `replicas` replicas per shard.
 #[must_use]

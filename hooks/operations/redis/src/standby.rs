@@ -15,16 +15,10 @@ mod takeover;
 use midships_engine::step::Verdict;
 
 pub use self::site::ReplicationSite;
-/// The former name of [`ReplicationSite`].
-pub use self::site::ReplicationSite as Site;
-#[doc(hidden)]
 pub use self::source::CUTOVER_FENCE;
 pub use self::status::lineage;
-#[doc(hidden)]
 pub use self::takeover::CONFIG_FILE;
 pub use self::takeover::TakeoverMigration;
-/// The former name of [`TakeoverMigration`].
-pub use self::takeover::TakeoverMigration as Takeover;
 use crate::query::Observation;
 use crate::vocabulary::Command;
 

@@ -22,7 +22,7 @@ pub(crate) mod workloads;
 
 use std::collections::BTreeMap;
 
-use midships_client_kubernetes::growth::GrownClaim;
+use midships_client_kubernetes::growth::DesiredClaimSize;
 use midships_engine::step::{Direction, Limits, Step, Verdict};
 use midships_operations_workloads::steps;
 use midships_operations_workloads::verdict::wait;
@@ -181,7 +181,7 @@ steps! {
             /// The release's full name.
             cluster: String,
             /// The PVCs with their desired sizes.
-            claims: Vec<GrownClaim>,
+            claims: Vec<DesiredClaimSize>,
         } as "claims_grown" => &volumes::ExpandPvcsStep { cluster, claims },
         /// A StatefulSet with an outdated volume size is deleted, orphaning its pods.
         RoomMade {

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 
 use midships_client_kubernetes::{self as kubernetes, ConfigMap, Pod, Pvc, StatefulSet};
 use midships_client_redis::{
-    self as redis, ClusterNodes, Information, Node, NodeId, PasswordHolder, Passwords, Request,
-    SlotMigration, Slots,
+    self as redis, ClusterNodes, InfoFields, Node, NodeId, PasswordHolder, PasswordRotationState,
+    Request, SlotMigration, Slots,
 };
-use midships_engine::step::{Problem, Responses, Unanswered};
+use midships_engine::step::{Problem, RequestFailure, Responses};
 
 use crate::desired::{Server, Shard, Watch};
 use crate::query::{Answer, Query};
@@ -28,9 +28,6 @@ pub struct ObservationReader<'a> {
     seen: &'a Responses<Query, Answer>,
 }
 
-/// The former name of [`ObservationReader`].
-pub use self::ObservationReader as View;
-
 impl<'a> ObservationReader<'a> {
     /// Wraps an observation.
     #[must_use]
@@ -42,7 +39,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the Kubernetes API did not respond.
-    pub fn stateful_sets(self, cluster: &str) -> Result<&'a [StatefulSet], Unanswered> {
+    pub fn stateful_sets(self, cluster: &str) -> Result<&'a [StatefulSet], RequestFailure> {
         match self.seen.answer(&ask_stateful_sets(cluster)) {
             Some(Ok(Answer::Kubernetes(kubernetes::Answer::StatefulSets(sets)))) => Ok(sets),
             Some(Err(unanswered)) => Err(unanswered.clone()),
@@ -54,7 +51,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the Kubernetes API did not respond.
-    pub fn pods(self, cluster: &str) -> Result<&'a [Pod], Unanswered> {
+    pub fn pods(self, cluster: &str) -> Result<&'a [Pod], RequestFailure> {
         match self.seen.answer(&ask_pods(cluster)) {
             Some(Ok(Answer::Kubernetes(kubernetes::Answer::Pods(pods)))) => Ok(pods),
             Some(Err(unanswered)) => Err(unanswered.clone()),
@@ -66,7 +63,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the Kubernetes API did not respond.
-    pub fn claims(self, cluster: &str) -> Result<&'a [Pvc], Unanswered> {
+    pub fn claims(self, cluster: &str) -> Result<&'a [Pvc], RequestFailure> {
         match self.seen.answer(&ask_claims(cluster)) {
             Some(Ok(Answer::Kubernetes(kubernetes::Answer::Claims(claims)))) => Ok(claims),
             Some(Err(unanswered)) => Err(unanswered.clone()),
@@ -78,7 +75,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the Kubernetes API did not respond.
-    pub fn config_map(self, name: &str) -> Result<Option<&'a ConfigMap>, Unanswered> {
+    pub fn config_map(self, name: &str) -> Result<Option<&'a ConfigMap>, RequestFailure> {
         match self.seen.answer(&ask_config_map(name)) {
             Some(Ok(Answer::Kubernetes(kubernetes::Answer::ConfigMap(map)))) => Ok(map.as_ref()),
             Some(Err(unanswered)) => Err(unanswered.clone()),
@@ -90,16 +87,16 @@ impl<'a> ObservationReader<'a> {
         self,
         server: &Server,
         request: Request,
-    ) -> Result<&'a redis::Answer, Unanswered> {
+    ) -> Result<&'a redis::Answer, RequestFailure> {
         let object = || format!("pod {}", server.pod);
         match self.seen.answer(&Query::redis(&server.address, request)) {
             Some(Ok(Answer::Redis(answer))) => Ok(answer),
             Some(Ok(_)) => Err(another(server)),
-            Some(Err(unanswered)) => Err(Unanswered {
+            Some(Err(unanswered)) => Err(RequestFailure {
                 object: object(),
                 why: unanswered.why.clone(),
             }),
-            None => Err(Unanswered {
+            None => Err(RequestFailure {
                 object: object(),
                 why: "was not queried".to_owned(),
             }),
@@ -110,7 +107,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn nodes(self, server: &Server) -> Result<&'a ClusterNodes, Unanswered> {
+    pub fn nodes(self, server: &Server) -> Result<&'a ClusterNodes, RequestFailure> {
         match self.answer(server, Request::Nodes)? {
             redis::Answer::Nodes(nodes) => Ok(nodes),
             _ => Err(another(server)),
@@ -121,7 +118,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn cluster(self, server: &Server) -> Result<&'a Information, Unanswered> {
+    pub fn cluster(self, server: &Server) -> Result<&'a InfoFields, RequestFailure> {
         match self.answer(server, Request::Cluster)? {
             redis::Answer::Information(information) => Ok(information),
             _ => Err(another(server)),
@@ -132,7 +129,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn replication(self, server: &Server) -> Result<&'a Information, Unanswered> {
+    pub fn replication(self, server: &Server) -> Result<&'a InfoFields, RequestFailure> {
         self.section(server, REPLICATION)
     }
 
@@ -140,7 +137,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn program(self, server: &Server) -> Result<&'a Information, Unanswered> {
+    pub fn program(self, server: &Server) -> Result<&'a InfoFields, RequestFailure> {
         self.section(server, SERVER)
     }
 
@@ -148,7 +145,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn memory(self, server: &Server) -> Result<&'a Information, Unanswered> {
+    pub fn memory(self, server: &Server) -> Result<&'a InfoFields, RequestFailure> {
         self.section(server, MEMORY)
     }
 
@@ -156,7 +153,7 @@ impl<'a> ObservationReader<'a> {
     pub(crate) fn inventory(
         self,
         cluster: &str,
-    ) -> Result<&'a kubernetes::inventory::ReleaseInventory, Unanswered> {
+    ) -> Result<&'a kubernetes::inventory::ReleaseInventory, RequestFailure> {
         match self.seen.answer(&Query::Inventory(cluster.to_owned())) {
             Some(Ok(Answer::Inventory(inventory))) => Ok(inventory),
             Some(Err(unanswered)) => Err(unanswered.clone()),
@@ -169,7 +166,7 @@ impl<'a> ObservationReader<'a> {
         self,
         server: &Server,
         name: &'static str,
-    ) -> Result<&'a Information, Unanswered> {
+    ) -> Result<&'a InfoFields, RequestFailure> {
         match self.answer(server, Request::Information(name))? {
             redis::Answer::Information(information) => Ok(information),
             _ => Err(another(server)),
@@ -177,7 +174,7 @@ impl<'a> ObservationReader<'a> {
     }
 
     /// The key count of each database that has keys.
-    pub(crate) fn keyspace(self, server: &Server) -> Result<BTreeMap<u32, u64>, Unanswered> {
+    pub(crate) fn keyspace(self, server: &Server) -> Result<BTreeMap<u32, u64>, RequestFailure> {
         let databases = self
             .section(server, KEYSPACE)?
             .all()
@@ -209,7 +206,7 @@ impl<'a> ObservationReader<'a> {
         self,
         server: &Server,
         names: &[String],
-    ) -> Result<&'a BTreeMap<String, String>, Unanswered> {
+    ) -> Result<&'a BTreeMap<String, String>, RequestFailure> {
         match self.answer(server, Request::Configuration(names.to_vec()))? {
             redis::Answer::Configuration(settings) => Ok(settings),
             _ => Err(another(server)),
@@ -224,7 +221,7 @@ impl<'a> ObservationReader<'a> {
         self,
         server: &Server,
         holder: &PasswordHolder,
-    ) -> Result<&'a Passwords, Unanswered> {
+    ) -> Result<&'a PasswordRotationState, RequestFailure> {
         match self.answer(server, Request::Passwords(holder.clone()))? {
             redis::Answer::Passwords(passwords) => Ok(passwords),
             _ => Err(another(server)),
@@ -235,7 +232,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if there is no quorum, or if the Sentinel did not respond.
-    pub fn quorum(self, sentinel: &Server, master: &str) -> Result<(), Unanswered> {
+    pub fn quorum(self, sentinel: &Server, master: &str) -> Result<(), RequestFailure> {
         self.answer(sentinel, Request::Quorum(master.to_owned()))?;
         Ok(())
     }
@@ -248,7 +245,7 @@ impl<'a> ObservationReader<'a> {
         self,
         sentinel: &Server,
         master: &str,
-    ) -> Result<&'a [Information], Unanswered> {
+    ) -> Result<&'a [InfoFields], RequestFailure> {
         match self.answer(sentinel, Request::Replicas(master.to_owned()))? {
             redis::Answer::Replicas(replicas) => Ok(replicas),
             _ => Err(another(sentinel)),
@@ -259,7 +256,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn keys(self, server: &Server) -> Result<u64, Unanswered> {
+    pub fn keys(self, server: &Server) -> Result<u64, RequestFailure> {
         match self.answer(server, Request::Keys)? {
             redis::Answer::Keys(keys) => Ok(*keys),
             _ => Err(another(server)),
@@ -270,7 +267,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn filled(self, server: &Server) -> Result<Slots, Unanswered> {
+    pub fn filled(self, server: &Server) -> Result<Slots, RequestFailure> {
         match self.answer(server, Request::KeyCounts(Slots::all()))? {
             redis::Answer::KeyCounts(counts) => Ok(counts.iter().map(|(slot, _)| *slot).collect()),
             _ => Err(another(server)),
@@ -284,7 +281,7 @@ impl<'a> ObservationReader<'a> {
     pub fn slot_migrations(
         self,
         server: &Server,
-    ) -> Result<Option<&'a [SlotMigration]>, Unanswered> {
+    ) -> Result<Option<&'a [SlotMigration]>, RequestFailure> {
         match self.answer(server, Request::SlotMigrations)? {
             redis::Answer::SlotMigrations(migrations) => Ok(migrations.as_deref()),
             redis::Answer::SlotImports(imports) => Ok(Some(imports)),
@@ -296,10 +293,13 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Returns the servers that did not respond.
-    pub fn landscape(self, shards: &'a [Shard]) -> Result<ClusterTopology<'a>, Vec<Unanswered>> {
+    pub fn landscape(
+        self,
+        shards: &'a [Shard],
+    ) -> Result<ClusterTopology<'a>, Vec<RequestFailure>> {
         let landscape = self.answering(shards);
         let servers = shards.iter().flat_map(|shard| &shard.servers);
-        let silent: Vec<Unanswered> = servers
+        let silent: Vec<RequestFailure> = servers
             .filter(|server| !landscape.servers.contains_key(server.address.as_str()))
             .filter_map(|server| self.nodes(server).err())
             .collect();
@@ -323,15 +323,15 @@ impl<'a> ObservationReader<'a> {
     }
 }
 
-fn not_asked() -> Unanswered {
-    Unanswered {
+fn not_asked() -> RequestFailure {
+    RequestFailure {
         object: "Kubernetes API".to_owned(),
         why: "was not queried".to_owned(),
     }
 }
 
-pub(crate) fn another(server: &Server) -> Unanswered {
-    Unanswered {
+pub(crate) fn another(server: &Server) -> RequestFailure {
+    RequestFailure {
         object: format!("pod {}", server.pod),
         why: "unexpected response type".to_owned(),
     }
@@ -451,9 +451,6 @@ pub struct ClusterTopology<'a> {
     servers: BTreeMap<&'a str, &'a ClusterNodes>,
 }
 
-/// The former name of [`ClusterTopology`].
-pub use self::ClusterTopology as Landscape;
-
 /// A server with its `CLUSTER NODES` response.
 #[derive(Clone, Copy, Debug)]
 pub struct ServerClusterView<'a> {
@@ -462,9 +459,6 @@ pub struct ServerClusterView<'a> {
     /// The nodes that it knows, including itself.
     pub nodes: &'a ClusterNodes,
 }
-
-/// The former name of [`ServerClusterView`].
-pub use self::ServerClusterView as Standing;
 
 impl<'a> ServerClusterView<'a> {
     /// The server's own entry in `CLUSTER NODES`.
@@ -610,7 +604,7 @@ impl<'a> ClusterTopology<'a> {
 }
 
 /// Formats the failed queries as one line.
-pub(crate) fn describe_failures(silent: &[Unanswered]) -> String {
+pub(crate) fn describe_failures(silent: &[RequestFailure]) -> String {
     let told = silent
         .iter()
         .map(|one| format!("{}: {}", one.object, one.why));

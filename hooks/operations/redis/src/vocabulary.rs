@@ -1,7 +1,7 @@
 //! The queries and commands that the operations issue.
 
-use midships_client_kubernetes::growth::{ClaimGrowth, OrphanPermit};
-use midships_client_kubernetes::inventory::Change;
+use midships_client_kubernetes::growth::{ClaimExpansionRequest, OrphanPermit};
+use midships_client_kubernetes::inventory::WorkloadChange;
 use midships_client_redis as redis;
 use midships_client_redis::migration::SlotMigrationTask;
 
@@ -21,11 +21,11 @@ pub enum Command {
     /// Evict a pod that has passed the redundancy checks.
     Restart(EvictionPermit),
     /// Raise the storage request of a PVC.
-    GrowClaim(ClaimGrowth),
+    GrowClaim(ClaimExpansionRequest),
     /// Delete a StatefulSet, orphaning its pods, so that Helm recreates it.
     MakeRoom(OrphanPermit),
     /// Change a StatefulSet, a pod or a PVC.
-    Change(Box<Change>),
+    Change(Box<WorkloadChange>),
     /// Migrate slots key by key, running the tasks concurrently for a short, bounded time.
     Move(Vec<SlotMigrationTask>),
 }
@@ -55,8 +55,8 @@ impl From<OrphanPermit> for Command {
     }
 }
 
-impl From<Change> for Command {
-    fn from(change: Change) -> Self {
+impl From<WorkloadChange> for Command {
+    fn from(change: WorkloadChange) -> Self {
         Self::Change(Box::new(change))
     }
 }

@@ -25,8 +25,8 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_client_rocketmq::{ElectedBroker, Request, TopicConfiguration};
-use midships_engine::step::{Operation, PlanningOutcome, Problem, Responses, Unanswered};
+use midships_client_rocketmq::{RegisteredBroker, Request, TopicConfiguration};
+use midships_engine::step::{Operation, PlanningOutcome, Problem, RequestFailure, Responses};
 use midships_model::fields::StorageMode;
 use midships_model::rocketmq::{OrderedTopicPolicy, RetainedPvcPolicy};
 use midships_operations_workloads::operation;
@@ -122,7 +122,7 @@ impl AddBrokers {
         &self,
         coming: &[&Broker],
         view: ObservationReader<'_>,
-    ) -> Result<DeletedBrokers, Unanswered> {
+    ) -> Result<DeletedBrokers, RequestFailure> {
         let mut gone = DeletedBrokers {
             controllers: self.desired.controllers.clone(),
             cluster: coming
@@ -169,21 +169,21 @@ impl AddBrokers {
                     let kept = format!("data-{group}-");
                     !claims.iter().any(|claim| claim.name.starts_with(&kept))
                 });
-            let is_gone = |known: &&ElectedBroker| {
+            let is_gone = |known: &&RegisteredBroker| {
                 let mut new = members().filter(|broker| begins_with_nothing(broker));
                 is_new || new.any(|broker| broker.is_at(&known.address))
             };
-            let known: Vec<&ElectedBroker> = election.brokers().filter(is_gone).collect();
+            let known: Vec<&RegisteredBroker> = election.brokers().filter(is_gone).collect();
             if let Some(alive) = known.iter().find(|known| known.alive) {
-                return Err(Unanswered {
+                return Err(RequestFailure {
                     object: format!("broker {}", alive.address),
                     why: "the controllers received a heartbeat from the previous broker at this address within the last 10 s"
                         .to_owned(),
                 });
             }
-            let stays = |elected: &ElectedBroker| known.iter().all(|gone| gone.id != elected.id);
+            let stays = |elected: &RegisteredBroker| known.iter().all(|gone| gone.id != elected.id);
             if !is_new && !known.is_empty() && !election.in_sync.iter().any(stays) {
-                return Err(Unanswered {
+                return Err(RequestFailure {
                     object: format!("group {name}"),
                     why: "no broker that still has its volume is in sync, so no master could be elected".to_owned(),
                 });
@@ -200,7 +200,7 @@ impl AddBrokers {
     fn plan_before(
         &self,
         view: ObservationReader<'_>,
-    ) -> Result<PlanningOutcome<RocketmqStep>, Unanswered> {
+    ) -> Result<PlanningOutcome<RocketmqStep>, RequestFailure> {
         let (sets, _) = view.sets_and_pods(&self.desired.full_name)?;
         if sets.is_empty() {
             return Ok(survey::release_absent());
@@ -255,7 +255,7 @@ impl AddBrokers {
     fn addition(
         &self,
         view: ObservationReader<'_>,
-    ) -> Result<Option<AdditionFindings>, Unanswered> {
+    ) -> Result<Option<AdditionFindings>, RequestFailure> {
         view.inventory(&self.desired.full_name)?;
         let is_lost = |master: &Broker| {
             ReleaseHealth::of(&self.desired.full_name, view).lost_volume(master, &self.desired)
@@ -313,7 +313,7 @@ impl AddBrokers {
     fn survey(
         &self,
         view: ObservationReader<'_>,
-    ) -> Result<PlanningOutcome<RocketmqStep>, Unanswered> {
+    ) -> Result<PlanningOutcome<RocketmqStep>, RequestFailure> {
         let nothing = |why: String| Ok(PlanningOutcome::Nothing { why });
         let Some((addition, found)) = self.addition(view)? else {
             return Ok(PlanningOutcome::Refused(Problem {
@@ -376,7 +376,7 @@ impl AddBrokers {
         addition: &ScaleOutCopy,
         topics: &[&TopicConfiguration],
         view: ObservationReader<'_>,
-    ) -> Result<Option<Problem>, Unanswered> {
+    ) -> Result<Option<Problem>, RequestFailure> {
         let from = version(&addition.source, view)?;
         for target in &addition.targets {
             let to = version(target, view)?;
@@ -439,7 +439,7 @@ fn state(
     master: &Broker,
     lost_volume: bool,
     view: ObservationReader<'_>,
-) -> Result<MasterState, Unanswered> {
+) -> Result<MasterState, RequestFailure> {
     if view
         .subscription_groups(&master.address)?
         .contains_key(MARK)

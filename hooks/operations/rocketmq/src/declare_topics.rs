@@ -4,7 +4,7 @@
 mod tests;
 
 use midships_client_rocketmq::{Request, TopicConfiguration, system};
-use midships_engine::step::{Operation, PlanningOutcome, Problem, Responses, Unanswered};
+use midships_engine::step::{Operation, PlanningOutcome, Problem, RequestFailure, Responses};
 use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopicPolicy};
 use midships_operations_workloads::operation;
 
@@ -75,7 +75,10 @@ impl DeclareTopics {
     ///
     /// # Errors
     /// When a master or a name server did not respond.
-    pub fn differences(&self, seen: &Responses<Query, Answer>) -> Result<Vec<String>, Unanswered> {
+    pub fn differences(
+        &self,
+        seen: &Responses<Query, Answer>,
+    ) -> Result<Vec<String>, RequestFailure> {
         let view = ObservationReader::new(seen);
         let mut differences = Vec::new();
         for command in self.declaration.commands(view)? {

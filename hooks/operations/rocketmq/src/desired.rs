@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use midships_client_kubernetes::StatefulSet;
-use midships_client_kubernetes::pinning::{Policy, Relocation};
+use midships_client_kubernetes::pinning::{MisplacedPodPolicy, NodePinningPolicy};
 use midships_client_rocketmq::{ClusterInfo, MasterElectionState};
 use midships_engine::journal::hexadecimal;
 use midships_model::desired;
@@ -139,9 +139,6 @@ pub struct DrainSettings {
     pub discard_unread: bool,
 }
 
-/// The former name of [`DrainSettings`].
-pub use self::DrainSettings as Drain;
-
 /// The topics and consumer groups that the values declare.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 pub struct DeclaredMetadata {
@@ -153,9 +150,6 @@ pub struct DeclaredMetadata {
     /// (`ORDER_TOPIC_CONFIG`).
     pub serves_order: bool,
 }
-
-/// The former name of [`DeclaredMetadata`].
-pub use self::DeclaredMetadata as Declared;
 
 /// The desired state of a release.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -209,7 +203,7 @@ pub struct DesiredRelease {
     pub drain: DrainSettings,
     /// How the StatefulSets with HostPath volumes are pinned to the nodes that hold their data.
     #[serde(default)]
-    pub host_paths: Vec<Policy>,
+    pub host_paths: Vec<NodePinningPolicy>,
     /// Its declared topics and consumer groups.
     #[serde(default)]
     pub declared: DeclaredMetadata,
@@ -218,9 +212,6 @@ pub struct DesiredRelease {
     /// A digest of the release's names, pod templates and values.
     pub digest: String,
 }
-
-/// The former name of [`DesiredRelease`].
-pub use self::DesiredRelease as Desired;
 
 impl DesiredRelease {
     /// Resolves a release's values, with the default `brokers.naming`.
@@ -319,7 +310,7 @@ impl DesiredRelease {
         desired
     }
 
-    fn pinning(&self, values: &Values) -> Vec<Policy> {
+    fn pinning(&self, values: &Values) -> Vec<NodePinningPolicy> {
         let (servers, controllers, brokers) =
             (&values.name_servers, &values.controllers, &values.brokers);
         let name_servers = pinning(
@@ -334,8 +325,8 @@ impl DesiredRelease {
             &controllers.storage,
             &controllers.pod.affinity,
         )
-        .map(|policy| Policy {
-            relocation: Relocation::Evict,
+        .map(|policy| NodePinningPolicy {
+            relocation: MisplacedPodPolicy::Evict,
             ..policy
         });
         self.brokers
@@ -514,14 +505,19 @@ fn digest(file: &desired::DesiredRelease<Values>) -> String {
 
 /// The policy that keeps a StatefulSet's pods on the nodes that hold their data, or `None` unless
 /// it has pods with HostPath volumes.
-fn pinning(set: &str, pods: usize, storage: &Storage, affinity: &impl Serialize) -> Option<Policy> {
+fn pinning(
+    set: &str,
+    pods: usize,
+    storage: &Storage,
+    affinity: &impl Serialize,
+) -> Option<NodePinningPolicy> {
     let affinity = serde_json::to_value(affinity).unwrap_or_default();
     let required = affinity.pointer("/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution");
-    (pods > 0 && storage.mode == StorageMode::HostPath).then(|| Policy {
+    (pods > 0 && storage.mode == StorageMode::HostPath).then(|| NodePinningPolicy {
         set: set.to_owned(),
         replicas: i64::try_from(pods).unwrap_or_default(),
         lost_nodes: storage.lost_nodes.clone(),
         custom_affinity: required.is_some_and(|terms| !terms.is_null()),
-        relocation: Relocation::Steer,
+        relocation: MisplacedPodPolicy::Steer,
     })
 }

@@ -20,9 +20,6 @@ pub struct ElectedMastersOperation<O> {
     unseen: O,
 }
 
-/// The former name of [`ElectedMastersOperation`].
-pub use self::ElectedMastersOperation as Elected;
-
 impl<O: Operation<Step = RocketmqStep>> ElectedMastersOperation<O> {
     /// Wraps the operation that `make` builds from the desired state and the observed broker IDs.
     #[must_use]

@@ -5,10 +5,6 @@ use midships_engine::step::Problem;
 use midships_model::fields::StorageMode;
 use midships_model::rocketmq::BROKER_PORT;
 
-/// The former name of [`CreateOnlySettings`].
-pub use crate::creation::CreateOnlySettings as Fixed;
-/// The former name of [`DesiredStorage`].
-pub use crate::creation::DesiredStorage as DataPlace;
 use crate::creation::{
     CONSENSUS_VARIABLE, ENCRYPTION_VARIABLE, NAME_VARIABLE, cluster_of, host_of, port_of,
 };

@@ -1,10 +1,10 @@
 //! `grow_volumes`: expands the volumes of brokers, name servers and controllers before Helm applies the new size. No pod restarts.
 
 use midships_client_kubernetes::StatefulSet;
-use midships_client_kubernetes::growth::{GrownClaim, ResizedStatefulSet};
+use midships_client_kubernetes::growth::{DesiredClaimSize, ResizedStatefulSet};
 use midships_engine::step::{Operation, PlanningOutcome, Responses};
 use midships_operations_workloads::operation;
-use midships_operations_workloads::volumes::{Planner, UNCHANGED};
+use midships_operations_workloads::volumes::{ExpansionPlanner, UNCHANGED};
 
 use crate::desired::{DesiredRelease, Phase};
 use crate::health;
@@ -30,7 +30,7 @@ impl GrowVolumes {
     }
 }
 
-impl Planner for GrowVolumes {
+impl ExpansionPlanner for GrowVolumes {
     type Step = RocketmqStep;
 
     fn wanted(&self, set: &StatefulSet) -> Option<(u64, &'static str)> {
@@ -47,7 +47,7 @@ impl Planner for GrowVolumes {
         Some((place.mebibytes?, field))
     }
 
-    fn expand(&self, claims: Vec<GrownClaim>) -> RocketmqStep {
+    fn expand(&self, claims: Vec<DesiredClaimSize>) -> RocketmqStep {
         let cluster = self.desired.full_name.clone();
         RocketmqStep::ClaimsGrown { cluster, claims }
     }

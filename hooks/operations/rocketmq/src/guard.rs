@@ -18,9 +18,6 @@ pub struct EvictionPermit {
     uid: String,
 }
 
-/// The former name of [`EvictionPermit`].
-pub use self::EvictionPermit as Clearance;
-
 impl EvictionPermit {
     /// The pod's name.
     #[must_use]

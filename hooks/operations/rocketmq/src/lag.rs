@@ -9,7 +9,7 @@ use std::fmt;
 
 use midships_client_rocketmq::system::RETRY_PREFIX;
 use midships_client_rocketmq::{ProductVersion, Request, TopicConfiguration};
-use midships_engine::step::{Problem, Unanswered};
+use midships_engine::step::{Problem, RequestFailure};
 
 use crate::desired::Broker;
 use crate::metadata::{is_dead_letters, is_system_group, user_groups, user_topics};
@@ -109,7 +109,7 @@ pub(crate) struct MasterBacklog {
 pub(crate) fn check_countable(
     master: &Broker,
     view: ObservationReader<'_>,
-) -> Result<Option<Problem>, Unanswered> {
+) -> Result<Option<Problem>, RequestFailure> {
     let settings = view.settings(&master.address)?;
     let is_hidden = settings
         .properties
@@ -187,7 +187,7 @@ pub(crate) fn queries(
 fn topics_with_read_only_queues<'a>(
     master: &Broker,
     view: ObservationReader<'a>,
-) -> Result<Vec<&'a TopicConfiguration>, Unanswered> {
+) -> Result<Vec<&'a TopicConfiguration>, RequestFailure> {
     if view.settings(&master.address)?.version >= ProductVersion::FIRST_OF_FIVE {
         return Ok(Vec::new());
     }
@@ -209,7 +209,7 @@ fn waiting<'a>(
     topic: &TopicConfiguration,
     broadcast: &BTreeSet<String>,
     view: ObservationReader<'a>,
-) -> Result<BTreeSet<&'a str>, Unanswered> {
+) -> Result<BTreeSet<&'a str>, RequestFailure> {
     let groups = view.subscription_groups(&master.address)?;
     let offsets = view.consumer_offsets(&master.address)?;
     let recorded = offsets
@@ -244,7 +244,7 @@ pub(crate) fn internal_groups(master: &Broker) -> [(String, &'static str); 2] {
 fn unrecorded<'a>(
     master: &Broker,
     view: ObservationReader<'a>,
-) -> Result<BTreeMap<&'a str, BTreeSet<&'a str>>, Unanswered> {
+) -> Result<BTreeMap<&'a str, BTreeSet<&'a str>>, RequestFailure> {
     let offsets = view.consumer_offsets(&master.address)?;
     let mut found: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for topic in user_topics(master, view)? {
@@ -270,7 +270,7 @@ pub(crate) fn lag(
     master: &Broker,
     discard_unread: bool,
     view: ObservationReader<'_>,
-) -> Result<MasterBacklog, Unanswered> {
+) -> Result<MasterBacklog, RequestFailure> {
     let settings = view.settings(&master.address)?;
     let mut lag = MasterBacklog {
         goes_by: settings
@@ -321,7 +321,7 @@ pub(crate) fn without_consumer(
     master: &Broker,
     topic: &TopicConfiguration,
     view: ObservationReader<'_>,
-) -> Result<Option<UndeliveredMessages>, Unanswered> {
+) -> Result<Option<UndeliveredMessages>, RequestFailure> {
     // Retry and dead-letter topics belong to one group and have their own rules.
     if topic.name.starts_with(RETRY_PREFIX) || is_dead_letters(&topic.name) {
         return Ok(None);
@@ -371,7 +371,7 @@ pub(crate) fn behind(
     group: &str,
     version: ProductVersion,
     view: ObservationReader<'_>,
-) -> Result<Vec<(u32, i64)>, Unanswered> {
+) -> Result<Vec<(u32, i64)>, RequestFailure> {
     let offsets = view.consumer_offsets(&master.address)?;
     let places = view.topic_statistics(&master.address, &topic.name)?;
     let mut found = Vec::new();
@@ -415,7 +415,7 @@ fn remainder(
 pub(crate) fn delayed<'a>(
     master: &Broker,
     view: ObservationReader<'a>,
-) -> Result<Vec<(&'a str, i64, UndeliveredMessages)>, Unanswered> {
+) -> Result<Vec<(&'a str, i64, UndeliveredMessages)>, RequestFailure> {
     let mut found = Vec::new();
     for (key, value) in view.runtime(&master.address)? {
         let Some(level) = key.strip_prefix(DELAYED) else {
@@ -424,7 +424,7 @@ pub(crate) fn delayed<'a>(
         let places = value
             .split_once(',')
             .and_then(|(done, end)| Some((done.parse::<i64>().ok()?, end.parse::<i64>().ok()?)));
-        let (done, end) = places.ok_or_else(|| Unanswered {
+        let (done, end) = places.ok_or_else(|| RequestFailure {
             object: master.address.clone(),
             why: format!(
                 "its runtime information reports `{value}` for `{key}`; expected two integers"
@@ -444,7 +444,7 @@ pub(crate) fn delayed<'a>(
 pub(crate) fn timed(
     master: &Broker,
     view: ObservationReader<'_>,
-) -> Result<Vec<UndeliveredMessages>, Unanswered> {
+) -> Result<Vec<UndeliveredMessages>, RequestFailure> {
     let who = "scheduled delivery";
     let runtime = view.runtime(&master.address)?;
     let settings = view.settings(&master.address)?;
@@ -480,7 +480,7 @@ pub(crate) fn internal(
     master: &Broker,
     view: ObservationReader<'_>,
     lag: &mut MasterBacklog,
-) -> Result<(), Unanswered> {
+) -> Result<(), RequestFailure> {
     let topics = view.topic_configurations(&master.address)?;
     let offsets = view.consumer_offsets(&master.address)?;
     for (topic, group) in internal_groups(master) {

@@ -50,7 +50,5 @@ mod version;
 pub mod view;
 pub mod vocabulary;
 
-/// The former name of [`DesiredRelease`].
-pub use desired::DesiredRelease as Desired;
 pub use desired::{Broker, DesiredRelease, Phase};
 pub use vocabulary::{Answer, Command, Query};

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use midships_client_rocketmq::Request;
 use midships_engine::remedy::Remedy::Upgrade;
-use midships_engine::step::{Problem, Unanswered};
-use midships_operations_workloads::discard::{self, Lineage, LogRange};
+use midships_engine::step::{Problem, RequestFailure};
+use midships_operations_workloads::discard::{self, LogComparison, LogRange};
 use serde::{Deserialize, Serialize};
 
 use crate::desired::Broker;
@@ -63,7 +63,7 @@ impl ScaleInSafeguards {
         &self,
         removed: &[Broker],
         view: ObservationReader<'_>,
-    ) -> Result<Option<Problem>, Unanswered> {
+    ) -> Result<Option<Problem>, RequestFailure> {
         let is_writable = |broker: &&Broker| {
             view.settings(&broker.address)
                 .is_ok_and(|found| found.is_open() && found.check_master(broker).is_ok())
@@ -111,7 +111,7 @@ pub(crate) fn replica_ahead(
     replica: &Broker,
     master: &Broker,
     view: ObservationReader<'_>,
-) -> Result<Option<Problem>, Unanswered> {
+) -> Result<Option<Problem>, RequestFailure> {
     let Ok(end @ 1..) = view.log_end(&replica.address) else {
         return Ok(None);
     };
@@ -121,7 +121,7 @@ pub(crate) fn replica_ahead(
     let checked = discard::check(
         extent(end),
         extent(view.log_end(&master.address)?),
-        Lineage::Shared,
+        LogComparison::Shared,
     );
     Ok(checked
         .err()
@@ -143,7 +143,7 @@ pub(crate) fn only_copy(replica: &Broker, why: String) -> Problem {
 pub(crate) fn unread(
     master: &Broker,
     view: ObservationReader<'_>,
-) -> Result<Option<Problem>, Unanswered> {
+) -> Result<Option<Problem>, RequestFailure> {
     let mut found = Vec::new();
     for topic in user_topics(master, view)? {
         found.extend(lag::without_consumer(master, topic, view)?);
@@ -176,7 +176,7 @@ pub(crate) fn check_topics_remain_writable(
     master: &Broker,
     staying: &[&Broker],
     view: ObservationReader<'_>,
-) -> Result<Option<Problem>, Unanswered> {
+) -> Result<Option<Problem>, RequestFailure> {
     let mut elsewhere = BTreeSet::new();
     for other in staying {
         let topics = view.topic_configurations(&other.address)?.values();
@@ -215,7 +215,7 @@ pub(crate) fn check_topics_remain_writable(
 pub(crate) fn dead_letters(
     master: &Broker,
     view: ObservationReader<'_>,
-) -> Result<Option<Problem>, Unanswered> {
+) -> Result<Option<Problem>, RequestFailure> {
     for topic in user_topics(master, view)? {
         if !is_dead_letters(&topic.name) {
             continue;

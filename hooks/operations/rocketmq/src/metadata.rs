@@ -10,7 +10,7 @@ use midships_client_rocketmq::system::{self, DEAD_LETTER_PREFIX, RETRY_PREFIX};
 use midships_client_rocketmq::{
     ProductVersion, Request, SubscriptionGroup, TopicConfiguration, TopicConfigurations,
 };
-use midships_engine::step::Unanswered;
+use midships_engine::step::RequestFailure;
 use serde_json::{Map, Value};
 
 use crate::desired::Broker;
@@ -276,7 +276,7 @@ fn unordered(value: &Value) -> Value {
 pub(crate) fn user_groups<'a>(
     master: &Broker,
     view: ObservationReader<'a>,
-) -> Result<BTreeMap<&'a str, &'a SubscriptionGroup>, Unanswered> {
+) -> Result<BTreeMap<&'a str, &'a SubscriptionGroup>, RequestFailure> {
     let groups = view.subscription_groups(&master.address)?.iter();
     Ok(groups
         .filter(|(name, _)| !metadata::is_system_group(name))
@@ -288,7 +288,7 @@ pub(crate) fn user_groups<'a>(
 pub(crate) fn user_topics<'a>(
     master: &Broker,
     view: ObservationReader<'a>,
-) -> Result<Vec<&'a TopicConfiguration>, Unanswered> {
+) -> Result<Vec<&'a TopicConfiguration>, RequestFailure> {
     let settings = view.settings(&master.address)?;
     let topics = view.topic_configurations(&master.address)?;
     Ok(topics

@@ -6,9 +6,6 @@ use std::fmt;
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct OrderedTopicQueueList(pub Vec<(String, u32)>);
 
-/// The former name of [`OrderedTopicQueueList`].
-pub use self::OrderedTopicQueueList as OrderEntry;
-
 impl OrderedTopicQueueList {
     /// Parses a queue list such as `broker-0:8;broker-1:8`. Malformed elements are skipped, because
     /// producers cannot read them either.

@@ -40,9 +40,6 @@ pub enum RecoveryTask {
     ServeOrder,
 }
 
-/// The former name of [`RecoveryTask`].
-pub use self::RecoveryTask as Task;
-
 /// One recovery operation on a release.
 #[derive(Clone, Debug)]
 pub struct RecoveryOperation {
@@ -50,9 +47,6 @@ pub struct RecoveryOperation {
     desired: DesiredRelease,
     phase: Phase,
 }
-
-/// The former name of [`RecoveryOperation`].
-pub use self::RecoveryOperation as Recovery;
 
 impl RecoveryOperation {
     /// The operation that performs a task in a phase.

@@ -22,7 +22,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_client_kubernetes::StatefulSet;
 use midships_client_rocketmq::Request;
 use midships_engine::remedy::Remedy::Upgrade;
-use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Responses, Unanswered};
+use midships_engine::step::{
+    Limits, Operation, PlanningOutcome, Problem, RequestFailure, Responses,
+};
 use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopicPolicy};
 
 use crate::desired::{Broker, DesiredRelease, Phase, without_one_master};
@@ -95,7 +97,7 @@ impl RemoveBrokers {
         &self,
         brokers: &[&Broker],
         view: ObservationReader<'_>,
-    ) -> Result<Vec<String>, Unanswered> {
+    ) -> Result<Vec<String>, RequestFailure> {
         let mut used = used_name_servers(brokers.iter().copied(), view)?;
         used.retain(|server| !self.health(view).is_failing_at(server));
         Ok(used)
@@ -151,7 +153,7 @@ impl RemoveBrokers {
     fn switchover_steps(
         &self,
         view: ObservationReader<'_>,
-    ) -> Result<Vec<RocketmqStep>, Unanswered> {
+    ) -> Result<Vec<RocketmqStep>, RequestFailure> {
         let leaving = self.leaving_brokers(view);
         let sets = view.stateful_sets(&self.desired.full_name)?;
         // Build the steps' context from the brokers that exist now instead of the desired ones:
@@ -425,7 +427,7 @@ impl RemoveBrokers {
         masters: &[Broker],
         staying: &[&Broker],
         view: ObservationReader<'_>,
-    ) -> Result<PlanningOutcome<RocketmqStep>, Unanswered> {
+    ) -> Result<PlanningOutcome<RocketmqStep>, RequestFailure> {
         for master in masters {
             if let Some(problem) = self.obstacle(master, staying, view)? {
                 return Ok(PlanningOutcome::Refused(problem));
@@ -503,7 +505,7 @@ impl RemoveBrokers {
         master: &Broker,
         staying: &[&Broker],
         view: ObservationReader<'_>,
-    ) -> Result<Option<Problem>, Unanswered> {
+    ) -> Result<Option<Problem>, RequestFailure> {
         if let Some(problem) = lag::check_countable(master, view)? {
             return Ok(Some(problem));
         }
@@ -533,7 +535,7 @@ impl RemoveBrokers {
         masters: &[Broker],
         name_servers: &[String],
         view: ObservationReader<'_>,
-    ) -> Result<Result<BTreeMap<String, ShortenedOrderEntry>, Problem>, Unanswered> {
+    ) -> Result<Result<BTreeMap<String, ShortenedOrderEntry>, Problem>, RequestFailure> {
         let leaving: BTreeSet<&str> = masters.iter().map(|master| master.name.as_str()).collect();
         let leaves = |place: &str| leaving.contains(place.split(':').next().unwrap_or(place));
         let mut found: BTreeMap<&str, (&str, ShortenedOrderEntry)> = BTreeMap::new();
@@ -613,7 +615,7 @@ fn opening(marked: impl Iterator<Item = Broker>) -> PlanningOutcome<RocketmqStep
 fn used_name_servers<'b>(
     staying: impl IntoIterator<Item = &'b Broker>,
     view: ObservationReader<'_>,
-) -> Result<Vec<String>, Unanswered> {
+) -> Result<Vec<String>, RequestFailure> {
     let mut used = BTreeSet::new();
     for master in staying {
         let settings = view.settings(&master.address)?;
@@ -631,7 +633,7 @@ fn all_drained(
     masters: &[Broker],
     discard_unread: bool,
     view: ObservationReader<'_>,
-) -> Result<bool, Unanswered> {
+) -> Result<bool, RequestFailure> {
     for master in masters {
         if !is_marked(master, view)?
             || view.settings(&master.address)?.is_open()
@@ -647,7 +649,7 @@ fn all_drained(
 
 /// Whether a master has both placeholder subscription groups: the one that marks it for removal,
 /// and the one that marks it as drained.
-fn is_marked(master: &Broker, view: ObservationReader<'_>) -> Result<bool, Unanswered> {
+fn is_marked(master: &Broker, view: ObservationReader<'_>) -> Result<bool, RequestFailure> {
     let groups = view.subscription_groups(&master.address)?;
     Ok(groups.contains_key(LEAVING_MARK) && groups.contains_key(DRAINED_MARK))
 }
@@ -657,7 +659,7 @@ fn is_marked(master: &Broker, view: ObservationReader<'_>) -> Result<bool, Unans
 fn check_drainable(
     master: &Broker,
     view: ObservationReader<'_>,
-) -> Result<Option<Problem>, Unanswered> {
+) -> Result<Option<Problem>, RequestFailure> {
     let fixed = static_topics(view.topic_table(&master.address)?);
     let refused = |topic: &str, why: &str, remedy: &str| {
         Some(Problem {

@@ -27,9 +27,6 @@ pub struct RecreatePodsOperation {
     phase: Phase,
 }
 
-/// The former name of [`RecreatePodsOperation`].
-pub use self::RecreatePodsOperation as RenewPods;
-
 impl RecreatePodsOperation {
     /// Creates the operation that replaces a release's unhealthy, outdated pods.
     #[must_use]

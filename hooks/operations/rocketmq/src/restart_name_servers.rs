@@ -3,7 +3,7 @@
 //! Invariant: while a name server is down, every other one lists all the brokers that it listed.
 
 use midships_client_kubernetes::{self as kubernetes, DataVolume};
-use midships_engine::step::{Operation, PlanningOutcome, Problem, Responses, Unanswered};
+use midships_engine::step::{Operation, PlanningOutcome, Problem, RequestFailure, Responses};
 use midships_operations_workloads::operation;
 use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
@@ -145,12 +145,12 @@ impl RestartNameServers {
         &self,
         sets: &[kubernetes::StatefulSet],
         pods: &[kubernetes::Pod],
-    ) -> Result<Vec<RocketmqStep>, Unanswered> {
+    ) -> Result<Vec<RocketmqStep>, RequestFailure> {
         let mut steps = Vec::new();
         if self.desired.own_name_servers.is_empty() {
             return Ok(steps);
         }
-        let set = self.set(sets).ok_or_else(|| Unanswered {
+        let set = self.set(sets).ok_or_else(|| RequestFailure {
             object: self.desired.name_server_set(),
             why: "does not exist yet".to_owned(),
         })?;

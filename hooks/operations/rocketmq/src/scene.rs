@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use midships_engine::step::Unanswered;
+use midships_engine::step::RequestFailure;
 use midships_operations_workloads::restart::is_outdated as set_is_newer;
 use serde::{Deserialize, Serialize};
 
@@ -97,7 +97,7 @@ impl PlanContext {
         &self,
         broker: &Broker,
         view: ObservationReader<'_>,
-    ) -> Result<bool, Unanswered> {
+    ) -> Result<bool, RequestFailure> {
         let pods = view.pods(&self.cluster)?;
         match pods.iter().find(|pod| pod.name == broker.pod) {
             None => Ok(false),

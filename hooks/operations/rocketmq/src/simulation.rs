@@ -28,10 +28,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_rocketmq::answer::answered;
 use midships_client_rocketmq::{
-    self as rocketmq, ElectedBroker, Frame, ProductVersion, Reply, Request, SubscriptionGroup,
+    self as rocketmq, Frame, ProductVersion, RegisteredBroker, Reply, Request, SubscriptionGroup,
     TopicConfiguration, decode, encode,
 };
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 
 use self::metadata::Metadata;
 use self::queues::Queues;
@@ -145,7 +145,7 @@ pub struct SimulatedCluster {
     /// request.
     claims: BTreeMap<String, (u64, u64, Moment)>,
     /// The deleted brokers that are still registered with the controllers, by group.
-    remembered: BTreeMap<String, Vec<ElectedBroker>>,
+    remembered: BTreeMap<String, Vec<RegisteredBroker>>,
     /// StatefulSets that were deleted with their pods left running.
     removed: BTreeSet<String>,
     /// The data of the brokers that Helm has deleted, by the name of the retained PVC.
@@ -173,9 +173,6 @@ pub struct SimulatedCluster {
     pub accounts: accounts::SimulatedAccounts,
     breach: Option<String>,
 }
-
-/// The former name of [`SimulatedCluster`].
-pub use self::SimulatedCluster as Cluster;
 
 impl SimulatedCluster {
     /// Records the first violation of the cluster's invariants.
@@ -310,8 +307,8 @@ fn over_the_wire(
     request: &Request,
     version: ProductVersion,
     reply: Option<Reply>,
-) -> Result<Answer, Unanswered> {
-    let silent = |why: &str| Unanswered {
+) -> Result<Answer, RequestFailure> {
+    let silent = |why: &str| RequestFailure {
         object: address.to_owned(),
         why: why.to_owned(),
     };

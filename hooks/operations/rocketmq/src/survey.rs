@@ -1,7 +1,7 @@
 //! The queries and planning results that several operations share.
 
 use midships_client_rocketmq::Request;
-use midships_engine::step::{Limits, PlanningOutcome, Problem, Unanswered};
+use midships_engine::step::{Limits, PlanningOutcome, Problem, RequestFailure};
 
 use crate::desired::{Broker, DesiredRelease, Phase};
 use crate::steps::RocketmqStep;
@@ -152,7 +152,7 @@ pub(crate) fn waiting(problem: Problem) -> PlanningOutcome<RocketmqStep> {
     }
 }
 
-pub(crate) type PlanningResult = Result<PlanningOutcome<RocketmqStep>, Unanswered>;
+pub(crate) type PlanningResult = Result<PlanningOutcome<RocketmqStep>, RequestFailure>;
 
 /// Plans these steps or, if there are none, reports `why` there is nothing to do.
 pub(crate) fn steps_or(

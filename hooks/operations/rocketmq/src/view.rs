@@ -12,7 +12,7 @@ use midships_client_rocketmq::{
     MasterElectionState, ProductVersion, Reply, Request, SubscriptionGroup, TimerMetrics,
     TopicConfiguration, TopicConfigurations, TopicRoute, TopicStatistics,
 };
-use midships_engine::step::{Moment, Responses, Unanswered};
+use midships_engine::step::{Moment, RequestFailure, Responses};
 
 pub use self::queries::{
     ask_claims, ask_config_map, ask_elections, ask_inventory, ask_name_server, ask_pods,
@@ -90,10 +90,10 @@ impl BrokerSettings<'_> {
     ///
     /// # Errors
     /// When the broker reports an ID other than 0.
-    pub fn check_master(&self, broker: &Broker) -> Result<(), Unanswered> {
+    pub fn check_master(&self, broker: &Broker) -> Result<(), RequestFailure> {
         match self.id() {
             None | Some(0) => Ok(()),
-            Some(_) => Err(Unanswered {
+            Some(_) => Err(RequestFailure {
                 object: format!("broker {}", broker.pod),
                 why: "it is no longer the master of its group; the operation resumes when it is re-elected (delete the \
                  current master's pod to trigger a failover)"
@@ -153,9 +153,6 @@ pub struct ObservationReader<'a> {
     seen: &'a Responses<Query, Answer>,
 }
 
-/// The former name of [`ObservationReader`].
-pub use self::ObservationReader as View;
-
 impl<'a> ObservationReader<'a> {
     /// Wraps the responses of an observation.
     #[must_use]
@@ -175,18 +172,18 @@ impl<'a> ObservationReader<'a> {
         self.seen.answer(query).is_some()
     }
 
-    fn answer(self, query: &Query) -> Result<&'a Answer, Unanswered> {
+    fn answer(self, query: &Query) -> Result<&'a Answer, RequestFailure> {
         match self.seen.answer(query) {
             Some(Ok(answer)) => Ok(answer),
             Some(Err(unanswered)) => Err(unanswered.clone()),
-            None => Err(Unanswered {
+            None => Err(RequestFailure {
                 object: query.object(),
                 why: "was not queried".to_owned(),
             }),
         }
     }
 
-    fn kubernetes(self, query: &Query) -> Result<&'a kubernetes::Answer, Unanswered> {
+    fn kubernetes(self, query: &Query) -> Result<&'a kubernetes::Answer, RequestFailure> {
         match self.answer(query)? {
             Answer::Kubernetes(answer) => Ok(answer),
             _ => Err(another_kind(query)),
@@ -194,7 +191,7 @@ impl<'a> ObservationReader<'a> {
     }
 
     /// The users of a broker.
-    pub(crate) fn accounts(self, broker: &str) -> Result<&'a AccountTable, Unanswered> {
+    pub(crate) fn accounts(self, broker: &str) -> Result<&'a AccountTable, RequestFailure> {
         let query = Query::Accounts(broker.to_owned());
         match self.answer(&query)? {
             Answer::Accounts(table) => Ok(table),
@@ -206,7 +203,7 @@ impl<'a> ObservationReader<'a> {
         self,
         address: &str,
         request: Request,
-    ) -> Result<(ProductVersion, &'a Reply), Unanswered> {
+    ) -> Result<(ProductVersion, &'a Reply), RequestFailure> {
         let query = Query::rocketmq(address, request);
         match self.answer(&query)? {
             Answer::Rocketmq(answer) => Ok((answer.version, &answer.reply)),
@@ -220,13 +217,13 @@ impl<'a> ObservationReader<'a> {
         address: &str,
         request: Request,
         of_kind: impl FnOnce(&'a Reply) -> Option<T>,
-    ) -> Result<T, Unanswered> {
+    ) -> Result<T, RequestFailure> {
         let (_, reply) = self.rocketmq(address, request.clone())?;
         of_kind(reply).ok_or_else(|| another_kind(&Query::rocketmq(address, request)))
     }
 
     /// The response to a query for one offset.
-    pub(crate) fn offset(self, query: &Query) -> Result<Option<u64>, Unanswered> {
+    pub(crate) fn offset(self, query: &Query) -> Result<Option<u64>, RequestFailure> {
         match self.answer(query)? {
             Answer::Rocketmq(answer) if let Reply::Offset(offset) = answer.reply => Ok(offset),
             _ => Err(another_kind(query)),
@@ -237,7 +234,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn pods(self, cluster: &str) -> Result<&'a [kubernetes::Pod], Unanswered> {
+    pub fn pods(self, cluster: &str) -> Result<&'a [kubernetes::Pod], RequestFailure> {
         let query = ask_pods(cluster);
         match self.kubernetes(&query)? {
             kubernetes::Answer::Pods(pods) => Ok(pods),
@@ -249,7 +246,10 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn stateful_sets(self, cluster: &str) -> Result<&'a [kubernetes::StatefulSet], Unanswered> {
+    pub fn stateful_sets(
+        self,
+        cluster: &str,
+    ) -> Result<&'a [kubernetes::StatefulSet], RequestFailure> {
         let query = ask_stateful_sets(cluster);
         match self.kubernetes(&query)? {
             kubernetes::Answer::StatefulSets(sets) => Ok(sets),
@@ -264,7 +264,7 @@ impl<'a> ObservationReader<'a> {
     pub fn sets_and_pods(
         self,
         cluster: &str,
-    ) -> Result<(&'a [kubernetes::StatefulSet], &'a [kubernetes::Pod]), Unanswered> {
+    ) -> Result<(&'a [kubernetes::StatefulSet], &'a [kubernetes::Pod]), RequestFailure> {
         Ok((self.stateful_sets(cluster)?, self.pods(cluster)?))
     }
 
@@ -272,7 +272,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn claims(self, cluster: &str) -> Result<&'a [kubernetes::Pvc], Unanswered> {
+    pub fn claims(self, cluster: &str) -> Result<&'a [kubernetes::Pvc], RequestFailure> {
         let query = ask_claims(cluster);
         match self.kubernetes(&query)? {
             kubernetes::Answer::Claims(claims) => Ok(claims),
@@ -284,7 +284,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn inventory(self, cluster: &str) -> Result<&'a ReleaseInventory, Unanswered> {
+    pub fn inventory(self, cluster: &str) -> Result<&'a ReleaseInventory, RequestFailure> {
         let query = ask_inventory(cluster);
         match self.answer(&query)? {
             Answer::Inventory(inventory) => Ok(inventory),
@@ -303,7 +303,10 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn config_map(self, name: &str) -> Result<Option<&'a kubernetes::ConfigMap>, Unanswered> {
+    pub fn config_map(
+        self,
+        name: &str,
+    ) -> Result<Option<&'a kubernetes::ConfigMap>, RequestFailure> {
         let query = ask_config_map(name);
         match self.kubernetes(&query)? {
             kubernetes::Answer::ConfigMap(map) => Ok(map.as_ref()),
@@ -315,7 +318,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn cluster_info(self, name_server: &str) -> Result<&'a ClusterInfo, Unanswered> {
+    pub fn cluster_info(self, name_server: &str) -> Result<&'a ClusterInfo, RequestFailure> {
         self.reply(name_server, Request::ClusterInfo, payload!(ClusterInfo))
     }
 
@@ -323,7 +326,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn name_server_version(self, name_server: &str) -> Result<ProductVersion, Unanswered> {
+    pub fn name_server_version(self, name_server: &str) -> Result<ProductVersion, RequestFailure> {
         Ok(self.rocketmq(name_server, Request::ClusterInfo)?.0)
     }
 
@@ -331,7 +334,7 @@ impl<'a> ObservationReader<'a> {
     pub(crate) fn name_server_settings(
         self,
         name_server: &str,
-    ) -> Result<&'a BTreeMap<String, String>, Unanswered> {
+    ) -> Result<&'a BTreeMap<String, String>, RequestFailure> {
         self.reply(
             name_server,
             Request::NameServerConfiguration,
@@ -343,7 +346,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn topics(self, name_server: &str) -> Result<&'a BTreeSet<String>, Unanswered> {
+    pub fn topics(self, name_server: &str) -> Result<&'a BTreeSet<String>, RequestFailure> {
         self.reply(name_server, Request::TopicList, payload!(Topics))
     }
 
@@ -355,7 +358,7 @@ impl<'a> ObservationReader<'a> {
         self,
         name_server: &str,
         topic: &str,
-    ) -> Result<Option<&'a TopicRoute>, Unanswered> {
+    ) -> Result<Option<&'a TopicRoute>, RequestFailure> {
         let request = Request::TopicRoute {
             topic: topic.to_owned(),
         };
@@ -371,7 +374,7 @@ impl<'a> ObservationReader<'a> {
         self,
         name_server: &str,
         namespace: &str,
-    ) -> Result<&'a BTreeMap<String, String>, Unanswered> {
+    ) -> Result<&'a BTreeMap<String, String>, RequestFailure> {
         let request = Request::KeyValues {
             namespace: namespace.to_owned(),
         };
@@ -382,7 +385,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn settings(self, broker: &str) -> Result<BrokerSettings<'a>, Unanswered> {
+    pub fn settings(self, broker: &str) -> Result<BrokerSettings<'a>, RequestFailure> {
         match self.rocketmq(broker, Request::BrokerConfiguration)? {
             (version, Reply::Configuration(properties)) => Ok(BrokerSettings {
                 version,
@@ -414,7 +417,7 @@ impl<'a> ObservationReader<'a> {
         self,
         controllers: &'b [String],
         group: &str,
-    ) -> Result<(&'b str, Option<&'a MasterElectionState>), Unanswered> {
+    ) -> Result<(&'b str, Option<&'a MasterElectionState>), RequestFailure> {
         let mut silent = String::new();
         for controller in controllers {
             match self.answer(&ask_election(controller, group)) {
@@ -428,7 +431,7 @@ impl<'a> ObservationReader<'a> {
                 }
             }
         }
-        Err(Unanswered {
+        Err(RequestFailure {
             object: "controllers".to_owned(),
             why: format!("no leader is elected{silent}"),
         })
@@ -442,9 +445,9 @@ impl<'a> ObservationReader<'a> {
         self,
         controllers: &'b [String],
         group: &str,
-    ) -> Result<(&'b str, &'a MasterElectionState), Unanswered> {
+    ) -> Result<(&'b str, &'a MasterElectionState), RequestFailure> {
         let (leader, election) = self.leader(controllers, group)?;
-        let election = election.ok_or_else(|| Unanswered {
+        let election = election.ok_or_else(|| RequestFailure {
             object: format!("controller {leader}"),
             why: format!("group {group} is not registered with it"),
         })?;
@@ -456,7 +459,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When there is no response, or it lacks the offset.
-    pub fn log_end(self, broker: &str) -> Result<i64, Unanswered> {
+    pub fn log_end(self, broker: &str) -> Result<i64, RequestFailure> {
         let asked = log_end_request(self.settings(broker)?.version);
         let end = if asked == Request::ReplicationStatus {
             self.reply(broker, asked, payload!(ReplicationStatus))?
@@ -465,7 +468,7 @@ impl<'a> ObservationReader<'a> {
             let end = self.runtime(broker)?.get("commitLogMaxOffset");
             end.and_then(|text| text.parse().ok())
         };
-        end.ok_or_else(|| Unanswered {
+        end.ok_or_else(|| RequestFailure {
             object: broker.to_owned(),
             why: "it did not report its commit log offset".to_owned(),
         })
@@ -475,7 +478,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn is_named(self, broker: &str) -> Result<bool, Unanswered> {
+    pub fn is_named(self, broker: &str) -> Result<bool, RequestFailure> {
         match self.rocketmq(broker, Request::RuntimeInformation)? {
             (version, Reply::Runtime(table)) => Ok(table
                 .get("brokerVersionDesc")
@@ -494,7 +497,7 @@ impl<'a> ObservationReader<'a> {
     pub fn topic_configurations(
         self,
         broker: &str,
-    ) -> Result<&'a BTreeMap<String, TopicConfiguration>, Unanswered> {
+    ) -> Result<&'a BTreeMap<String, TopicConfiguration>, RequestFailure> {
         Ok(&self.topic_table(broker)?.topics)
     }
 
@@ -502,7 +505,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn topic_table(self, broker: &str) -> Result<&'a TopicConfigurations, Unanswered> {
+    pub fn topic_table(self, broker: &str) -> Result<&'a TopicConfigurations, RequestFailure> {
         self.reply(
             broker,
             Request::TopicConfigurations,
@@ -517,7 +520,7 @@ impl<'a> ObservationReader<'a> {
     pub fn subscription_groups(
         self,
         broker: &str,
-    ) -> Result<&'a BTreeMap<String, SubscriptionGroup>, Unanswered> {
+    ) -> Result<&'a BTreeMap<String, SubscriptionGroup>, RequestFailure> {
         self.reply(
             broker,
             Request::SubscriptionGroups,
@@ -530,7 +533,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn consumer_offsets(self, broker: &str) -> Result<&'a ConsumerOffsets, Unanswered> {
+    pub fn consumer_offsets(self, broker: &str) -> Result<&'a ConsumerOffsets, RequestFailure> {
         self.reply(broker, Request::ConsumerOffsets, payload!(ConsumerOffsets))
     }
 
@@ -542,7 +545,7 @@ impl<'a> ObservationReader<'a> {
         self,
         broker: &str,
         topic: &str,
-    ) -> Result<&'a TopicStatistics, Unanswered> {
+    ) -> Result<&'a TopicStatistics, RequestFailure> {
         let request = Request::TopicStatistics {
             topic: topic.to_owned(),
         };
@@ -557,7 +560,7 @@ impl<'a> ObservationReader<'a> {
         self,
         broker: &str,
         topic: &str,
-    ) -> Result<&'a BTreeSet<String>, Unanswered> {
+    ) -> Result<&'a BTreeSet<String>, RequestFailure> {
         let request = Request::TopicGroups {
             topic: topic.to_owned(),
         };
@@ -572,7 +575,7 @@ impl<'a> ObservationReader<'a> {
         self,
         broker: &str,
         request: Request,
-    ) -> Result<&'a ConsumeStatistics, Unanswered> {
+    ) -> Result<&'a ConsumeStatistics, RequestFailure> {
         self.reply(broker, request, payload!(ConsumeStatistics))
     }
 
@@ -584,7 +587,7 @@ impl<'a> ObservationReader<'a> {
         self,
         broker: &str,
         group: &str,
-    ) -> Result<Option<&'a ConsumerConnections>, Unanswered> {
+    ) -> Result<Option<&'a ConsumerConnections>, RequestFailure> {
         let request = Request::ConsumerConnections {
             group: group.to_owned(),
         };
@@ -596,7 +599,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn timer_metrics(self, broker: &str) -> Result<&'a TimerMetrics, Unanswered> {
+    pub fn timer_metrics(self, broker: &str) -> Result<&'a TimerMetrics, RequestFailure> {
         self.reply(broker, Request::TimerMetrics, payload!(TimerMetrics))
     }
 
@@ -604,7 +607,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn runtime(self, broker: &str) -> Result<&'a BTreeMap<String, String>, Unanswered> {
+    pub fn runtime(self, broker: &str) -> Result<&'a BTreeMap<String, String>, RequestFailure> {
         self.reply(broker, Request::RuntimeInformation, payload!(Runtime))
     }
 
@@ -627,8 +630,8 @@ impl<'a> ObservationReader<'a> {
     }
 }
 
-fn another_kind(query: &Query) -> Unanswered {
-    Unanswered {
+fn another_kind(query: &Query) -> RequestFailure {
+    RequestFailure {
         object: query.object(),
         why: "returned an unexpected response type".to_owned(),
     }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use midships_client_kubernetes::growth::{ClaimGrowth, OrphanPermit};
-use midships_client_kubernetes::inventory::Change;
+use midships_client_kubernetes::growth::{ClaimExpansionRequest, OrphanPermit};
+use midships_client_kubernetes::inventory::WorkloadChange;
 use midships_client_rocketmq::Request;
 
 use crate::desired::Broker;
@@ -16,11 +16,11 @@ pub enum Command {
     /// Evict a pod, which its StatefulSet recreates immediately.
     Restart(EvictionPermit),
     /// Request the expansion of a PVC.
-    GrowClaim(ClaimGrowth),
+    GrowClaim(ClaimExpansionRequest),
     /// Delete a StatefulSet and leave its pods running, so that Helm can recreate it.
     MakeRoom(OrphanPermit),
     /// Change a StatefulSet, a pod or a PVC.
-    Change(Box<Change>),
+    Change(Box<WorkloadChange>),
     /// Copy a user between two brokers. Only the adapter sees its secret key.
     CopyUser(crate::accounts::UserCopy),
     /// Send a request to a broker, a name server or a controller.
@@ -32,8 +32,8 @@ pub enum Command {
     },
 }
 
-impl From<Change> for Command {
-    fn from(change: Change) -> Self {
+impl From<WorkloadChange> for Command {
+    fn from(change: WorkloadChange) -> Self {
         Self::Change(Box::new(change))
     }
 }

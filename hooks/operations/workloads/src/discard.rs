@@ -5,16 +5,12 @@
 
 /// The part of a replication log that a server holds.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct LogRange {
     /// The first offset, or 0 if nothing that is still retained precedes it.
     pub start: u64,
     /// The offset after the last byte, or 0 if the server has no data.
     pub end: u64,
 }
-
-/// The former name of [`LogRange`].
-pub use self::LogRange as Extent;
 
 impl LogRange {
     /// The log from `start` to `end`.
@@ -32,7 +28,6 @@ impl LogRange {
 
 /// Whether two logs have the same content at the offsets that both hold. Equal offsets do not show that.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum LogComparison {
     /// The content is equal, according to replication IDs, the controllers or a comparison.
     Shared,
@@ -43,12 +38,8 @@ pub enum LogComparison {
     Unknown,
 }
 
-/// The former name of [`LogComparison`].
-pub use self::LogComparison as Lineage;
-
 /// Why discarding a copy could lose data.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum DataLossRisk {
     /// The copy has this many bytes after the end of the other log.
     Ahead(u64),
@@ -59,9 +50,6 @@ pub enum DataLossRisk {
     /// The logs could not be shown to have the same content.
     Unproven,
 }
-
-/// The former name of [`DataLossRisk`].
-pub use self::DataLossRisk as Risk;
 
 impl DataLossRisk {
     /// Describes the risk to a copy whose data should also be on the pod `holder`.

@@ -5,7 +5,6 @@
 ///
 /// Both expressions see the fields as references. `name` is the step's name. `condition` is a reference to a value that implements
 /// the trait `StepBehavior`, which must be in scope.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! steps {
     ($(#[$meta:meta])* pub enum $steps:ident {$(

@@ -4,7 +4,6 @@
 ///
 /// Its arguments are `self`, the name, and optionally the limits for planning. Both expressions can
 /// use `self`.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! operation {
     ($self:ident, $name:expr) => {

@@ -4,7 +4,9 @@
 //! A wrong StorageClass cannot be patched at all.
 
 use midships_client_kubernetes::DataVolume;
-use midships_client_kubernetes::inventory::{Change, ReleaseInventory, Workload};
+use midships_client_kubernetes::inventory::{
+    ObservedStatefulSet, ReleaseInventory, WorkloadChange,
+};
 use midships_engine::step::Verdict;
 use midships_model::fields::{ByteQuantity, Storage, StorageMode};
 use serde_json::json;
@@ -20,9 +22,6 @@ pub struct StatefulSetResets {
     /// no data is lost.
     pub unbound: Vec<String>,
 }
-
-/// The former name of [`StatefulSetResets`].
-pub use self::StatefulSetResets as Reset;
 
 impl StatefulSetResets {
     /// Adds the StatefulSet `name` if Helm cannot patch it to the desired storage and template digest.
@@ -56,7 +55,7 @@ impl StatefulSetResets {
 
 /// Whether a pod of the StatefulSet is missing, Pending or crash-looping.
 #[must_use]
-pub fn has_failing_pod(inventory: &ReleaseInventory, workload: &Workload) -> bool {
+pub fn has_failing_pod(inventory: &ReleaseInventory, workload: &ObservedStatefulSet) -> bool {
     workload.pods().any(|pod| inventory.is_failing(&pod))
 }
 
@@ -65,7 +64,7 @@ pub fn has_failing_pod(inventory: &ReleaseInventory, workload: &Workload) -> boo
 #[must_use]
 pub fn needs_clean_template(
     inventory: &ReleaseInventory,
-    workload: &Workload,
+    workload: &ObservedStatefulSet,
     template: Option<&String>,
 ) -> bool {
     // Keep a HostPath StatefulSet that has a missing pod, because it holds the only record of the
@@ -87,7 +86,7 @@ pub fn assess(
     orphaned: &[String],
     unbound: &[String],
     inventory: &ReleaseInventory,
-) -> Verdict<Change> {
+) -> Verdict<WorkloadChange> {
     let set = |name: &String| Some(inventory.workload(name)?.set.clone());
     if let Some(set) = orphaned
         .iter()
@@ -97,16 +96,16 @@ pub fn assess(
     {
         return wait(format!("StatefulSet {} is being deleted", set.name));
     }
-    let mut changes: Vec<Change> = orphaned
+    let mut changes: Vec<WorkloadChange> = orphaned
         .iter()
         .filter_map(set)
-        .map(Change::OrphanPods)
+        .map(WorkloadChange::OrphanPods)
         .collect();
     for name in unbound {
         if let Some(claims) = blank_claims(name, inventory) {
             // Delete the StatefulSet first, and its PVCs once it is gone. Otherwise it would
             // recreate them.
-            changes.extend(set(name).map_or(claims, |set| vec![Change::DeleteSet(set)]));
+            changes.extend(set(name).map_or(claims, |set| vec![WorkloadChange::DeleteSet(set)]));
         }
     }
     act(
@@ -116,7 +115,7 @@ pub fn assess(
 }
 
 /// The deletions of a StatefulSet's PVCs, or `None` if one of them may have data.
-fn blank_claims(set: &str, inventory: &ReleaseInventory) -> Option<Vec<Change>> {
+fn blank_claims(set: &str, inventory: &ReleaseInventory) -> Option<Vec<WorkloadChange>> {
     let is_scheduled = |pod: String| {
         inventory
             .member(&pod)
@@ -137,14 +136,13 @@ fn blank_claims(set: &str, inventory: &ReleaseInventory) -> Option<Vec<Change>> 
         .map(|volume| {
             volume
                 .is_blank
-                .then(|| Change::DeleteClaim(volume.claim.clone()))
+                .then(|| WorkloadChange::DeleteClaim(volume.claim.clone()))
         })
         .collect()
 }
 
 /// Returns the first field of `storage` that differs from a StatefulSet's data volume: `mode`,
 /// `hostPath`, `className`, `size` or `accessMode`, in that order.
-#[doc(hidden)]
 #[must_use]
 pub fn changed_storage_field(data: &DataVolume, storage: &Storage) -> Option<&'static str> {
     match (data, storage.mode) {

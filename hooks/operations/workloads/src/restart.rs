@@ -2,7 +2,7 @@
 //! to evict.
 
 use midships_client_kubernetes::{Pod, StatefulSet};
-use midships_engine::step::Unanswered;
+use midships_engine::step::RequestFailure;
 
 /// The progress of one pod's restart.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -15,9 +15,6 @@ pub enum RestartStage<'a> {
     Ready,
 }
 
-/// The former name of [`RestartStage`].
-pub use self::RestartStage as Stage;
-
 /// Whether a pod is on an outdated revision of the named StatefulSet.
 ///
 /// # Errors
@@ -26,11 +23,11 @@ pub fn is_outdated<'a>(
     pod: &Pod,
     stateful_set: &str,
     sets: impl IntoIterator<Item = &'a StatefulSet>,
-) -> Result<bool, Unanswered> {
+) -> Result<bool, RequestFailure> {
     let set = sets.into_iter().find(|set| set.name == stateful_set);
     set.ok_or("does not exist")
         .and_then(|set| set.is_newer_than(pod))
-        .map_err(|why| Unanswered {
+        .map_err(|why| RequestFailure {
             object: format!("StatefulSet {stateful_set}"),
             why: why.to_owned(),
         })
@@ -45,7 +42,7 @@ pub fn stage<'a>(
     stateful_set: &str,
     pods: impl IntoIterator<Item = &'a Pod>,
     sets: impl IntoIterator<Item = &'a StatefulSet>,
-) -> Result<RestartStage<'a>, Unanswered> {
+) -> Result<RestartStage<'a>, RequestFailure> {
     let Some(pod) = pods.into_iter().find(|pod| pod.name == name) else {
         return Ok(RestartStage::Replacing(format!(
             "pod {name} is being created"

@@ -4,9 +4,9 @@
 //! its pods, so that Helm can recreate it with the new size.
 
 use midships_client_kubernetes::growth::{
-    self, ClaimGrowth, GrownClaim, OrphanPermit, ResizedStatefulSet,
+    self, ClaimExpansionRequest, DesiredClaimSize, OrphanPermit, ResizedStatefulSet,
 };
-use midships_client_kubernetes::inventory::Change;
+use midships_client_kubernetes::inventory::WorkloadChange;
 use midships_client_kubernetes::{ConfigMap, DataVolume, Pod, Pvc, StatefulSet};
 use midships_engine::step::{Memory, PlanningOutcome, Progress, Verdict};
 use midships_model::fields::ByteQuantity;
@@ -53,7 +53,7 @@ pub trait ExpansionPlanner {
     fn wanted(&self, set: &StatefulSet) -> Option<(u64, &'static str)>;
 
     /// The step that expands PVCs.
-    fn expand(&self, claims: Vec<GrownClaim>) -> Self::Step;
+    fn expand(&self, claims: Vec<DesiredClaimSize>) -> Self::Step;
 
     /// The step that deletes a StatefulSet and keeps its pods.
     fn orphan(&self, resized: &ResizedStatefulSet<'_>) -> Self::Step;
@@ -92,9 +92,6 @@ pub trait ExpansionPlanner {
     }
 }
 
-/// The former name of [`ExpansionPlanner`].
-pub use self::ExpansionPlanner as Planner;
-
 /// The reason to report when no volume needs to grow.
 pub const UNCHANGED: &str = "volume sizes are unchanged";
 
@@ -105,7 +102,7 @@ pub fn plan<S>(
     resized: &[ResizedStatefulSet<'_>],
     claims: &[Pvc],
     allows_smaller: bool,
-    expand: impl FnOnce(Vec<GrownClaim>) -> S,
+    expand: impl FnOnce(Vec<DesiredClaimSize>) -> S,
     orphan: impl FnMut(&ResizedStatefulSet<'_>) -> S,
 ) -> PlanningOutcome<S> {
     if let Some(problem) = resized.iter().find_map(|one| one.refusal(allows_smaller)) {
@@ -140,10 +137,10 @@ pub fn has_pod_down(set: &StatefulSet, pods: &[Pod]) -> bool {
 /// mounted.
 #[must_use]
 pub fn expand(
-    wanted: &[GrownClaim],
+    wanted: &[DesiredClaimSize],
     claims: &[Pvc],
     is_deferred: impl Fn(&str) -> bool,
-) -> Verdict<ClaimGrowth> {
+) -> Verdict<ClaimExpansionRequest> {
     let mut wanted = wanted.to_vec();
     wanted.retain(|one| {
         let is_requested = claims
@@ -174,7 +171,7 @@ pub fn expand(
 /// Evaluates the step that deletes a resized StatefulSet and keeps its pods. It waits until the
 /// pods are healthy, unless `needs_new_values` says that a pod needs the new Helm values to start.
 #[must_use]
-pub fn orphan<C: From<OrphanPermit> + From<Change>>(
+pub fn orphan<C: From<OrphanPermit> + From<WorkloadChange>>(
     set: &StatefulSet,
     mebibytes: u64,
     pods: &[Pod],
@@ -193,7 +190,7 @@ pub fn orphan<C: From<OrphanPermit> + From<Change>>(
             ),
         ),
         Err(why) if needs_new_values => act(
-            [Change::OrphanPods(set.clone()).into()],
+            [WorkloadChange::OrphanPods(set.clone()).into()],
             format!(
                 "recreating StatefulSet {name} without waiting, because a pod may need the new values: {why}"
             ),

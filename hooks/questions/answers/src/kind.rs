@@ -7,7 +7,6 @@ use crate::Problem;
 /// The category of a [`Problem`]. Its `Display` text is the phrase that starts the problem's message, and those phrases
 /// are defined only here.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum ProblemKind {
     /// A RabbitMQ node does not accept the credentials.
     LoginRejected,

@@ -8,7 +8,6 @@ mod printable;
 mod table;
 #[cfg(test)]
 mod table_tests;
-#[doc(hidden)]
 pub mod terminal;
 mod time;
 
@@ -18,7 +17,6 @@ use serde::Serialize;
 
 pub use kind::ProblemKind;
 pub use printable::printable;
-#[doc(hidden)]
 pub use table::table_with_optional;
 pub use table::{Column, NOTHING, or_nothing, table, with_problems};
 pub use time::moment;
@@ -31,9 +29,6 @@ pub trait QueryResult {
     /// The failed requests and unhealthy states that the query found.
     fn problems(&self) -> &[Problem];
 }
-
-// Keeps the released name available.
-pub use self::QueryResult as Told;
 
 /// A failed request or an unhealthy state. It displays as the object followed by the reason.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Serialize)]

@@ -11,7 +11,5 @@ pub mod scope;
 pub mod status;
 
 pub use queues::Queues;
-/// The former name of [`TargetNodes`].
-pub use scope::TargetNodes as Scope;
 pub use scope::{Endpoint, TargetNodes};
 pub use status::Status;

@@ -15,7 +15,6 @@ use crate::scope::{TargetNodes, short_name};
 
 /// The type of object that a [`ResourceListing`] contains.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum ListedResource {
     /// Client connections.
     Connections,
@@ -26,9 +25,6 @@ pub enum ListedResource {
     /// Dynamic shovels, with their state, source and destination.
     Shovels,
 }
-
-/// The former name of [`ListedResource`].
-pub use self::ListedResource as Kind;
 
 /// A column, its key in the JSON output, and its JSON pointer in the server's response. No other part of a response is shown.
 type ColumnMapping = (Column, &'static str, &'static str);
@@ -85,9 +81,6 @@ pub struct ResourceListing {
     #[serde(skip)]
     table: String,
 }
-
-/// The former name of [`ResourceListing`].
-pub use self::ResourceListing as List;
 
 impl ResourceListing {
     /// Reads up to `limit` entries from the first node that responds.

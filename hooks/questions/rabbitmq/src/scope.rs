@@ -21,9 +21,6 @@ pub struct TargetNodes {
     pub expected_members: Option<usize>,
 }
 
-/// The former name of [`TargetNodes`].
-pub use self::TargetNodes as Scope;
-
 impl TargetNodes {
     /// Creates a scope for the whole cluster that the nodes at these `host:port` addresses belong
     /// to.

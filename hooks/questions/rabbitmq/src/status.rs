@@ -52,9 +52,6 @@ pub struct ClusterMember {
     pub partitions: Vec<String>,
 }
 
-/// The former name of [`ClusterMember`].
-pub use self::ClusterMember as Member;
-
 /// One node's view of itself and of the cluster's members.
 struct NodeResponse {
     overview: Overview,

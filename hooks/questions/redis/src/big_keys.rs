@@ -32,9 +32,6 @@ pub struct SamplingOptions {
     pub limit: usize,
 }
 
-/// The former name of [`SamplingOptions`].
-pub use self::SamplingOptions as Sample;
-
 /// The biggest keys of a sample.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -64,9 +61,6 @@ pub struct TypeSummary {
     pub biggest: Vec<BigKey>,
 }
 
-// Keeps the released name available.
-pub use self::TypeSummary as OfType;
-
 /// One of the biggest sampled keys.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -91,9 +85,6 @@ pub struct PrefixSummary {
     /// Their estimated memory usage.
     pub memory_bytes: u64,
 }
-
-// Keeps the released name available.
-pub use self::PrefixSummary as OfPrefix;
 
 /// The running totals of a sample.
 #[derive(Default)]

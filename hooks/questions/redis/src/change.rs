@@ -24,9 +24,6 @@ pub enum KeyChange {
     Expire(Bytes, u64),
 }
 
-/// The former name of [`KeyChange`].
-pub use self::KeyChange as Change;
-
 impl KeyChange {
     fn key(&self) -> &Bytes {
         match self {
@@ -56,9 +53,6 @@ pub trait WritableServers: QueryTransport {
     ) -> impl Future<Output = Result<Answer, CallError>>;
 }
 
-// Keeps the released name available.
-pub use self::WritableServers as Changing;
-
 impl WritableServers for NetworkClient {
     async fn change(&self, address: &str, change: &KeyChange) -> Result<Answer, CallError> {
         let mut commands = Pipeline::new();
@@ -86,9 +80,6 @@ pub struct ChangeOutcome {
     /// The reasons why the change failed.
     pub problems: Vec<Problem>,
 }
-
-// Keeps the released name available.
-pub use self::ChangeOutcome as Changed;
 
 impl ChangeOutcome {
     /// Checks that the key exists, and then changes it.

@@ -47,9 +47,6 @@ pub struct ConnectionTotals {
     pub output_bytes: u64,
 }
 
-/// The former name of [`ConnectionTotals`].
-pub use self::ConnectionTotals as Total;
-
 /// The kind of a connection, from its flags in `CLIENT LIST`.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -99,9 +96,6 @@ pub struct ClientConnection {
     /// The name and version of the client library, since Redis 7.2.
     pub library: Option<String>,
 }
-
-// Keeps the released name available.
-pub use self::ClientConnection as Connected;
 
 impl Clients {
     /// Lists the connections of all servers, and keeps the first `limit`.

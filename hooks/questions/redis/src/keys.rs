@@ -31,9 +31,6 @@ pub struct KeySearch {
     pub time: Duration,
 }
 
-// Keeps the released name available.
-pub use self::KeySearch as Wanted;
-
 /// The result of a key search.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -47,9 +44,6 @@ pub struct KeyListing {
     /// The queries that failed.
     pub problems: Vec<Problem>,
 }
-
-/// The former name of [`KeyListing`].
-pub use self::KeyListing as Keys;
 
 /// A matching key with its metadata.
 #[derive(Clone, Debug, PartialEq, Serialize)]

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use midships_answers::Problem;
 use midships_client_redis::connection::Answer;
-use midships_client_redis::{Health, Information, Nodes, Role, Slots};
+use midships_client_redis::{ClusterNodes, Health, InfoFields, Role, Slots};
 
 use crate::TargetServers;
 use crate::ask::{AddressedQueries, QuerySession, QueryTransport};
@@ -27,11 +27,11 @@ pub(crate) struct DiscoveredServer {
     /// The addresses by which others know it.
     pub(crate) addresses: BTreeSet<String>,
     /// Its `INFO` response.
-    pub(crate) information: Information,
+    pub(crate) information: InfoFields,
     /// Its `CLUSTER NODES` response, if it is a cluster node.
-    pub(crate) view: Option<Nodes>,
+    pub(crate) view: Option<ClusterNodes>,
     /// Its `CLUSTER INFO` response, if it is a cluster node.
-    pub(crate) cluster: Option<Information>,
+    pub(crate) cluster: Option<InfoFields>,
     /// The masters that it monitors, by name, if it is a Sentinel.
     pub(crate) watched: Option<BTreeMap<String, MonitoredMaster>>,
 }
@@ -236,7 +236,7 @@ impl DiscoveredTopology {
             match answer {
                 Ok(text) => new.push(DiscoveredServer {
                     reached: reached.clone(),
-                    information: Information::of(&text),
+                    information: InfoFields::of(&text),
                     ..DiscoveredServer::default()
                 }),
                 Err(problem) => {
@@ -271,7 +271,7 @@ impl DiscoveredTopology {
                     text(value)?.parse().ok()
                 })?;
                 let cluster = read(&reached, answers.next(), "CLUSTER INFO output", text)?;
-                Ok((view, Information::of(&cluster)))
+                Ok((view, InfoFields::of(&cluster)))
             });
             match heard {
                 Ok((view, cluster)) => {
@@ -389,7 +389,7 @@ impl DiscoveredTopology {
     }
 
     /// The `CLUSTER NODES` response of each cluster node.
-    pub(crate) fn views(&self) -> impl Iterator<Item = &Nodes> {
+    pub(crate) fn views(&self) -> impl Iterator<Item = &ClusterNodes> {
         self.found.iter().filter_map(|found| found.view.as_ref())
     }
 
@@ -432,9 +432,9 @@ impl DiscoveredTopology {
 
     /// The `CLUSTER NODES` response whose slot owners most nodes agree on. The higher configuration
     /// epoch breaks a tie.
-    pub(crate) fn reference(&self) -> Option<&Nodes> {
-        let views: Vec<&Nodes> = self.views().collect();
-        let weight = |view: &&&Nodes| {
+    pub(crate) fn reference(&self) -> Option<&ClusterNodes> {
+        let views: Vec<&ClusterNodes> = self.views().collect();
+        let weight = |view: &&&ClusterNodes| {
             let same = views.iter().filter(|other| other.owners() == view.owners());
             let epoch = view.all().map(|node| node.epoch).max();
             (
@@ -458,7 +458,7 @@ impl DiscoveredTopology {
         }
     }
 
-    fn cluster_keyspace(&self, reference: &Nodes) -> (Vec<KeyspaceServer>, Vec<Problem>) {
+    fn cluster_keyspace(&self, reference: &ClusterNodes) -> (Vec<KeyspaceServer>, Vec<Problem>) {
         let mut places = Vec::new();
         let mut problems = Vec::new();
         let masters = reference

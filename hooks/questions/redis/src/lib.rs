@@ -29,34 +29,16 @@ mod tests;
 pub mod topology;
 pub mod value;
 
-/// The former name of [`NetworkClient`].
-pub use ask::NetworkClient as Network;
-/// The former name of [`QueryTransport`].
-pub use ask::QueryTransport as Servers;
 pub use ask::{NetworkClient, QueryTransport};
 pub use big_keys::BigKeys;
 pub use bytes::Bytes;
-/// The former name of [`KeyChange`].
-pub use change::KeyChange as Change;
-pub use change::{
-    ChangeOutcome, ChangeOutcome as Changed, KeyChange, WritableServers,
-    WritableServers as Changing,
-};
+pub use change::{ChangeOutcome, KeyChange, WritableServers};
 pub use clients::Clients;
 pub use keys::KeyListing;
-/// The former name of [`KeyListing`].
-pub use keys::KeyListing as Keys;
 pub use landscape::DeploymentMode;
-/// The former name of [`DeploymentMode`].
-pub use landscape::DeploymentMode as Kind;
-pub use midships_answers::{Problem, QueryResult, Told};
+pub use midships_answers::{Problem, QueryResult};
 pub use query::Query;
-/// The former name of [`ScanRateLimit`].
-pub use scan::ScanRateLimit as Rate;
-pub use scan::{
-    ProgressCallback, ProgressCallback as Watching, ScanProgress, ScanProgress as Looked,
-    ScanRateLimit,
-};
+pub use scan::{ProgressCallback, ScanProgress, ScanRateLimit};
 pub use slots::Distribution;
 pub use slow_log::SlowLog;
 pub use topology::Topology;
@@ -71,6 +53,3 @@ pub struct TargetServers {
     /// The name of the master whose keys are read, if the Sentinels monitor several.
     pub set: Option<String>,
 }
-
-/// The former name of [`TargetServers`].
-pub use self::TargetServers as Scope;

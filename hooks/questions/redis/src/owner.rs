@@ -2,7 +2,7 @@
 
 use midships_answers::Problem;
 use midships_client_redis::connection::Answer;
-use midships_client_redis::{Refusal, slot_of};
+use midships_client_redis::{ErrorReply, slot_of};
 
 use crate::TargetServers;
 use crate::ask::{QuerySession, QueryTransport};
@@ -85,7 +85,7 @@ impl KeyOwner {
 
     /// The target of a `MOVED` or `ASK` redirect, such as `MOVED 3999 127.0.0.1:6381`. A missing
     /// host means the current one.
-    fn redirect_target(&self, refusal: &Refusal) -> Option<Self> {
+    fn redirect_target(&self, refusal: &ErrorReply) -> Option<Self> {
         let is_asking = match refusal.code.as_str() {
             "MOVED" => false,
             "ASK" => true,
@@ -124,7 +124,7 @@ mod tests {
             ("MOVED", "3999 ?:6381", "a:6381", false),
             ("MOVED", "3999 fd00::1:6381", "[fd00::1]:6381", false),
         ] {
-            let refusal = Refusal {
+            let refusal = ErrorReply {
                 code: code.to_owned(),
                 text: text.to_owned(),
             };
@@ -135,7 +135,7 @@ mod tests {
             assert_eq!(owner.redirect_target(&refusal), Some(expected), "{text}");
         }
         for (code, text) in [("ERR", "3999 b:1"), ("MOVED", "3999"), ("ASK", "1 b:x")] {
-            let refusal = Refusal {
+            let refusal = ErrorReply {
                 code: code.to_owned(),
                 text: text.to_owned(),
             };

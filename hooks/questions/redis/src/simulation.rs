@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use midships_client_redis::connection::Answer;
-use midships_client_redis::{CallError, Refusal, slot_of};
+use midships_client_redis::{CallError, ErrorReply, slot_of};
 use redis::Value;
 use serde_json::Value as Json;
 
@@ -115,7 +115,9 @@ impl Simulation {
         for server in self.servers.borrow_mut().values_mut() {
             let nodes = server.answers.get("CLUSTER NODES").map(|nodes| {
                 let text = crate::reading::text(nodes).unwrap();
-                text.parse::<midships_client_redis::Nodes>().unwrap().myself
+                text.parse::<midships_client_redis::ClusterNodes>()
+                    .unwrap()
+                    .myself
             });
             for (key, kept) in &keys {
                 if nodes
@@ -144,9 +146,9 @@ fn value(recorded: &Json) -> Value {
 }
 
 /// Parses an error reply.
-pub(crate) fn refusal(text: &str) -> Refusal {
+pub(crate) fn refusal(text: &str) -> ErrorReply {
     let (code, text) = text.split_once(' ').unwrap();
-    Refusal {
+    ErrorReply {
         code: code.to_owned(),
         text: text.to_owned(),
     }

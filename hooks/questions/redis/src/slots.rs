@@ -61,9 +61,6 @@ pub struct SlotKeyCount {
     pub keys: u64,
 }
 
-/// The former name of [`SlotKeyCount`].
-pub use self::SlotKeyCount as FullSlot;
-
 impl Distribution {
     /// Queries the masters of a cluster. If `fullest` is given, it also counts the keys of every
     /// slot, and reports that many of the fullest slots.

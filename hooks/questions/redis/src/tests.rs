@@ -201,7 +201,7 @@ fn a_master_that_is_away_is_told_with_its_slots() {
 #[test]
 fn nodes_that_disagree_are_told() {
     let cluster = Simulation::recorded("redis 7.0", "a cluster");
-    let nodes = |address: &str| -> midships_client_redis::Nodes {
+    let nodes = |address: &str| -> midships_client_redis::ClusterNodes {
         let answer = cluster.servers.borrow()[address].answers["CLUSTER NODES"].clone();
         crate::reading::text(&answer).unwrap().parse().unwrap()
     };

@@ -10,11 +10,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_answers::{
     Column, Problem, QueryResult, or_nothing, table_with_optional, with_problems,
 };
-use midships_client_redis::{Information, Node, Role, SLOTS, Slots};
+use midships_client_redis::{InfoFields, Node, Role, SLOTS, Slots};
 use serde::Serialize;
 
 use self::server::find_discovered;
-pub use self::server::{ReplicationRole, ReplicationRole as Part, Server, State};
+pub use self::server::{ReplicationRole, Server, State};
 use crate::TargetServers;
 use crate::ask::{QuerySession, QueryTransport};
 use crate::figures;
@@ -71,9 +71,6 @@ pub struct SentinelMasterView {
     /// How many replicas it knows.
     pub replicas: Option<u64>,
 }
-
-/// The former name of [`SentinelMasterView`].
-pub use self::SentinelMasterView as WatchedSet;
 
 impl Topology {
     /// Discovers the servers from `scope`, and queries the state of each.
@@ -313,7 +310,7 @@ fn measure(landscape: &DiscoveredTopology, servers: &mut [Server]) {
     }
 }
 
-fn apply_info(server: &mut Server, information: &Information) {
+fn apply_info(server: &mut Server, information: &InfoFields) {
     let is_valkey = information.text("server_name") == Some("valkey");
     let version = if is_valkey {
         "valkey_version"
@@ -340,7 +337,7 @@ fn apply_info(server: &mut Server, information: &Information) {
 }
 
 /// The total key count from lines such as `db0:keys=1,expires=0`. Empty databases have no line.
-pub(crate) fn keys(information: &Information) -> u64 {
+pub(crate) fn keys(information: &InfoFields) -> u64 {
     let databases = information.all().filter(|(name, _)| {
         let number = name.strip_prefix("db");
         number.is_some_and(|number| number.parse::<u32>().is_ok())

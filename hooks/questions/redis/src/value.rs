@@ -28,9 +28,6 @@ pub struct FetchLimits {
     pub bytes: u64,
 }
 
-/// The former name of [`FetchLimits`].
-pub use self::FetchLimits as Limits;
-
 /// A key with its value.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -93,9 +90,6 @@ pub struct ScoredMember {
     /// Its score, as the server writes it.
     pub score: String,
 }
-
-// Keeps the released name available.
-pub use self::ScoredMember as Scored;
 
 /// An entry of a stream.
 #[derive(Clone, Debug, PartialEq, Serialize)]

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use midships_client_redis::{CallError, Client, Credentials};
-use midships_questions_redis::{Network, Query, QueryTransport};
+use midships_questions_redis::{NetworkClient, Query, QueryTransport};
 use redis::Value;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
@@ -60,12 +60,12 @@ fn credentials(password: &str) -> Credentials {
     }
 }
 
-fn network(of_sentinels: Option<&str>) -> Network {
+fn network(of_sentinels: Option<&str>) -> NetworkClient {
     let client = Client {
         credentials: Some(credentials("of-servers")),
         ..Client::default()
     };
-    Network::new(client, of_sentinels.map(credentials))
+    NetworkClient::new(client, of_sentinels.map(credentials))
 }
 
 #[tokio::test]

@@ -5,27 +5,24 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::{Pod, Secret};
-use midships_client_rocketmq::Authorities;
-use midships_model::desired::Desired;
+use midships_client_rocketmq::TrustedCas;
+use midships_model::desired::DesiredRelease;
 use midships_model::fields::certificates::AUTHORITIES_KEY;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use serde_json::Value;
 
-use crate::api::{DynApi, Refusal, ReleaseRef, Result};
+use crate::api::{DynApi, ReleaseRef, Result, UserFacingError};
 use crate::details::component_of;
 use crate::places::PodRoutes;
 
 /// A release with its pods and Secrets.
 pub struct ReleaseConnectionInfo {
-    pub(crate) desired: Desired<Value>,
+    pub(crate) desired: DesiredRelease<Value>,
     pods: Vec<Pod>,
     secrets: BTreeMap<String, Secret>,
     places: PodRoutes,
 }
-
-/// The former name of [`ReleaseConnectionInfo`].
-pub use self::ReleaseConnectionInfo as Access;
 
 // Implemented by hand, because earlier versions of `ReleaseConnectionInfo` were `UnwindSafe` and
 // `RefUnwindSafe`. The Kubernetes client in `places` only sends requests, so a panic leaves no
@@ -37,7 +34,7 @@ impl ReleaseConnectionInfo {
     pub(crate) async fn read(
         api: &dyn DynApi,
         place: &ReleaseRef,
-        desired: Desired<Value>,
+        desired: DesiredRelease<Value>,
         pods: Vec<Pod>,
         mut secret_names: Vec<String>,
         places: PodRoutes,
@@ -69,7 +66,7 @@ impl ReleaseConnectionInfo {
             .filter_map(|pod| Some(format!("{}:{port}", pod.metadata.name.as_ref()?)))
             .collect();
         if addresses.is_empty() {
-            return Err(Refusal::conflict(format!(
+            return Err(UserFacingError::conflict(format!(
                 "this release has no {component} pod to query"
             )));
         }
@@ -87,7 +84,7 @@ impl ReleaseConnectionInfo {
     }
 
     /// The CA certificates, if the release uses TLS.
-    pub(crate) fn authorities(&self) -> Result<Option<Authorities>> {
+    pub(crate) fn authorities(&self) -> Result<Option<TrustedCas>> {
         let name = self.desired.view().tls_secret();
         if name.is_empty() {
             return Ok(None);
@@ -99,10 +96,10 @@ impl ReleaseConnectionInfo {
             let detail = format!(
                 "Secret {name}: key `{AUTHORITIES_KEY}` has no valid CA certificate: {why}"
             );
-            Refusal::conflict(detail)
+            UserFacingError::conflict(detail)
         };
         let certificates = certificates.map_err(|error| unusable(&error))?;
-        Authorities::new(certificates)
+        TrustedCas::new(certificates)
             .map(Some)
             .map_err(|error| unusable(&error))
     }
@@ -129,7 +126,7 @@ fn key(secret: &Secret, name: &str, key: &str) -> Result<String> {
         .map(|text| text.trim_end_matches('\n').to_owned())
         .filter(|text| !text.is_empty());
     text.ok_or_else(|| {
-        Refusal::conflict(format!(
+        UserFacingError::conflict(format!(
             "Secret {name}: key `{key}` is missing, empty or not UTF-8"
         ))
     })

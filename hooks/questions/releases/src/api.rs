@@ -2,9 +2,7 @@
 
 use http::Request;
 pub use midships_client_kubernetes::ReleaseRef;
-/// The former name of [`ReleaseRef`].
-pub use midships_client_kubernetes::ReleaseRef as Place;
-pub use midships_client_kubernetes::caller::{Api, Refusal, Result};
+pub use midships_client_kubernetes::caller::{Api, Result, UserFacingError};
 pub(crate) use midships_client_kubernetes::caller::{DynApi, resources};
 pub use midships_client_kubernetes::fields::labelled;
 
@@ -37,9 +35,9 @@ pub fn get(path: &str, name: &str) -> Result<Request<Vec<u8>>> {
 }
 
 /// Reports a request that `kube` cannot build, because of an invalid name, as status 400.
-fn invalid_request(error: &kube::core::request::Error) -> Refusal {
+fn invalid_request(error: &kube::core::request::Error) -> UserFacingError {
     let detail = error.to_string();
-    Refusal {
+    UserFacingError {
         status: 400,
         detail,
     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use midships_client_kubernetes::Client;
 pub use midships_client_rocketmq::commit_log::CommitLog;
 
-use crate::api::{Refusal, Result};
+use crate::api::{Result, UserFacingError};
 
 const MEBIBYTE: u64 = 1 << 20;
 /// The maximum number of commit log bytes that one command in a broker's pod hashes.
@@ -45,7 +45,7 @@ pub(crate) async fn run(client: &Client, pod: &str, words: &[&str]) -> Result<St
     let command: Vec<_> = words.iter().map(|word| (*word).to_owned()).collect();
     let output = client.exec(pod, "broker", &command, TIMEOUT).await?;
     output.complaint().map_or(Ok(output.stdout), |why| {
-        Err(Refusal::unusable(format!("pod {pod}: {why}")))
+        Err(UserFacingError::unusable(format!("pod {pod}: {why}")))
     })
 }
 
@@ -75,7 +75,7 @@ pub async fn differ(
         .collect();
     let pieces = pieces(&files, from, to);
     if pieces.is_empty() {
-        return Err(Refusal::unusable(format!(
+        return Err(UserFacingError::unusable(format!(
             "pod {}: no commit log file is in {DIRECTORY}",
             one.0
         )));

@@ -8,21 +8,21 @@ use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
 use kube::api::ListParams;
-use midships_client_kubernetes::Resources;
+use midships_client_kubernetes::ResourceApi;
 pub use midships_client_kubernetes::fields::component_of;
 pub(crate) use midships_client_kubernetes::fields::has_condition;
 use midships_client_kubernetes::fields::main_container;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 pub use midships_client_kubernetes::place::OF_HOOKS;
 use midships_client_kubernetes::place::{WITHOUT_OPERATIONS, input_of};
-use midships_model::desired::Desired;
+use midships_model::desired::DesiredRelease;
 use midships_model::{charts, input};
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::api::{Api, DynApi, Refusal, ReleaseRef, Result, path};
+use crate::api::{Api, DynApi, ReleaseRef, Result, UserFacingError, path};
 use crate::operations::{self, Operations};
 use crate::partial::{UnreadablePart, value_or_record};
 
@@ -47,9 +47,6 @@ pub struct PodCounts {
     /// Desired number of pods.
     pub wanted: u64,
 }
-
-/// The former name of [`PodCounts`].
-pub use self::PodCounts as Ready;
 
 /// The state of a Job.
 #[derive(Clone, Copy, Debug, Eq, JsonSchema, PartialEq, Serialize)]
@@ -130,9 +127,6 @@ pub struct OfferingOrigin {
     pub values: Value,
 }
 
-/// The former name of [`OfferingOrigin`].
-pub use self::OfferingOrigin as OfOffering;
-
 /// A `StatefulSet` or a Deployment.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 pub struct Workload {
@@ -205,7 +199,7 @@ pub struct JobDetails {
 ///
 /// # Errors
 /// If the release does not exist, or the caller may not read it.
-pub async fn desired(api: &impl Api, place: &ReleaseRef) -> Result<Desired<Value>> {
+pub async fn desired(api: &impl Api, place: &ReleaseRef) -> Result<DesiredRelease<Value>> {
     Ok(place.applied(api).await?.desired)
 }
 
@@ -303,7 +297,8 @@ pub async fn objects<T: DeserializeOwned + k8s_openapi::Metadata<Ty = ObjectMeta
     namespace: &str,
     labels: &str,
 ) -> Result<Vec<T>> {
-    let objects = Resources::<T, Refusal>::at(api, &path(group, Some(namespace), kind), kind);
+    let objects =
+        ResourceApi::<T, UserFacingError>::at(api, &path(group, Some(namespace), kind), kind);
     let mut objects = objects
         .select(ListParams::default().labels(labels), Some)
         .await?;

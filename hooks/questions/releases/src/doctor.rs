@@ -69,7 +69,6 @@ use crate::{families, long_stop};
 
 /// How much of a release a diagnosis examines. Each level includes the previous one.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-#[non_exhaustive]
 pub enum DiagnosisDepth {
     /// Only Kubernetes objects.
     Objects,
@@ -79,9 +78,6 @@ pub enum DiagnosisDepth {
     /// All checks, including those of consumers and the disk measurements that run inside the pods.
     Everything,
 }
-
-/// The former name of [`DiagnosisDepth`].
-pub use self::DiagnosisDepth as Depth;
 
 /// Examines everything about a release. The future is not `Send`.
 ///

@@ -6,12 +6,12 @@ pub mod rocketmq;
 
 use futures::future::BoxFuture;
 use k8s_openapi::api::core::v1::Pod;
-use midships_model::desired::Desired;
+use midships_model::desired::DesiredRelease;
 use midships_model::fields::network::ServiceType;
 use serde_json::Value;
 
 use crate::access::ReleaseConnectionInfo;
-use crate::api::{Api, DynApi, Refusal, ReleaseRef, Result};
+use crate::api::{Api, DynApi, ReleaseRef, Result, UserFacingError};
 use crate::details::component_of;
 use crate::family::Family;
 use crate::places::PodRoutes;
@@ -58,7 +58,7 @@ pub(crate) fn read<'a>(
                 .iter()
                 .all(|pod| component_of(&pod.metadata).as_deref() == Some("hook"))
         {
-            return Err(Refusal::conflict(
+            return Err(UserFacingError::conflict(
                 "the release is stopped, so it has no pod to query; set `stopped` to false and deploy it first",
             ));
         }
@@ -70,12 +70,12 @@ pub(crate) fn read<'a>(
 pub(crate) async fn reach(
     api: &dyn DynApi,
     place: &ReleaseRef,
-    desired: Desired<Value>,
+    desired: DesiredRelease<Value>,
     mut pods: Vec<Pod>,
 ) -> Result<(&'static Family, ReleaseConnectionInfo)> {
     let chart = &desired.chart;
     let family = of_chart(chart)
-        .ok_or_else(|| Refusal::absent(format!("chart {chart} has no servers to query")))?;
+        .ok_or_else(|| UserFacingError::absent(format!("chart {chart} has no servers to query")))?;
     let entrance = (family.entrance)(desired.view());
     if let Some(neighbor) = (family.neighbor)(&desired) {
         let theirs = neighbor.objects::<Pod>(api).await?.into_iter();

@@ -2,13 +2,13 @@
 
 use futures::future::LocalBoxFuture;
 use midships_answers::{Problem, QueryResult, with_problems};
-use midships_model::desired::Desired;
+use midships_model::desired::DesiredRelease;
 use midships_model::view::ReleaseValues;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
 use crate::access::ReleaseConnectionInfo;
-use crate::api::{Refusal, ReleaseRef, Result};
+use crate::api::{ReleaseRef, Result, UserFacingError};
 
 /// Queries a release's servers.
 pub type Query = for<'a> fn(&'a ReleaseConnectionInfo) -> LocalBoxFuture<'a, Result<QueryReport>>;
@@ -19,7 +19,6 @@ pub(crate) type WorkloadSizes = Vec<(&'static str, u64, u64)>;
 /// Describes one product family (Redis, RabbitMQ or RocketMQ): its charts, and the functions that
 /// query its releases.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Family {
     /// The product name, for messages.
     pub name: &'static str,
@@ -28,13 +27,13 @@ pub struct Family {
     /// The charts that only run an operation.
     pub operation_charts: &'static [&'static str],
     /// Names the Secrets that queries need. Empty names are ignored.
-    pub secrets: fn(&Desired<Value>) -> Vec<String>,
+    pub secrets: fn(&DesiredRelease<Value>) -> Vec<String>,
     /// The component and port that are probed to choose between direct connections and
     /// port-forwarding.
     pub(crate) entrance: fn(ReleaseValues<'_>) -> (&'static str, u16),
     /// Returns another release whose pods must be reachable too, such as the one that runs shared
     /// RocketMQ name servers.
-    pub(crate) neighbor: fn(&Desired<Value>) -> Option<ReleaseRef>,
+    pub(crate) neighbor: fn(&DesiredRelease<Value>) -> Option<ReleaseRef>,
     /// The workloads of a chart with these values.
     pub(crate) workloads: fn(&str, ReleaseValues<'_>) -> WorkloadSizes,
     /// The product and its version in the values.
@@ -56,7 +55,6 @@ pub struct Family {
 
 /// A query with its own console endpoint.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct QueryEndpoint {
     /// The last segment of the endpoint's URL, after the release's path. It is a plural noun.
     pub path: &'static str,
@@ -67,9 +65,6 @@ pub struct QueryEndpoint {
     /// The function that queries the servers.
     pub query: Query,
 }
-
-/// The former name of [`QueryEndpoint`].
-pub use self::QueryEndpoint as Listing;
 
 /// The result of a query in every output format.
 #[derive(Debug)]
@@ -82,14 +77,11 @@ pub struct QueryReport {
     problems: Vec<Problem>,
 }
 
-/// The former name of [`QueryReport`].
-pub use self::QueryReport as Report;
-
 impl QueryReport {
     pub(crate) fn of(result: &(impl QueryResult + Serialize)) -> Result<Self> {
         Ok(Self {
             json: serde_json::to_value(result)
-                .map_err(|error| Refusal::unusable(error.to_string()))?,
+                .map_err(|error| UserFacingError::unusable(error.to_string()))?,
             graph: None,
             text: result.text(),
             problems: result.problems().to_vec(),

@@ -10,10 +10,10 @@ use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use kube::{Resource, ResourceExt};
 use midships_client_kubernetes::place::input_of;
 use midships_client_tls::Validity;
-use midships_model::desired::Desired;
+use midships_model::desired::DesiredRelease;
 use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY};
-use midships_model::input::Input;
-use midships_model::view::Choice;
+use midships_model::input::HookInput;
+use midships_model::view::EnumFieldValue;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use schemars::JsonSchema;
@@ -34,7 +34,6 @@ pub(crate) const AT_ONCE: usize = 8;
 /// What is known about a release besides its health.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 #[schemars(rename = "Facts")]
 pub struct ReleaseFacts {
     /// Release namespace.
@@ -53,12 +52,8 @@ pub struct ReleaseFacts {
     pub certificate_expiry: Option<String>,
 }
 
-/// The former name of [`ReleaseFacts`].
-pub use self::ReleaseFacts as Facts;
-
 /// The facts about the releases that have servers.
 #[derive(Clone, Debug, Default, JsonSchema, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct Inventory {
     /// In the order of the release list.
     pub releases: Vec<ReleaseFacts>,
@@ -111,7 +106,7 @@ pub(crate) async fn with_values<'a>(
     api: &dyn DynApi,
     releases: &'a [Release],
     unknown: &mut Vec<UnreadablePart>,
-) -> Vec<(&'a Release, Desired<Value>)> {
+) -> Vec<(&'a Release, DesiredRelease<Value>)> {
     let releases = releases.iter();
     let releases: Vec<_> = releases
         .filter(|it| families::of_chart(&it.chart).is_some())
@@ -123,14 +118,14 @@ pub(crate) async fn with_values<'a>(
             full_name: release.full_name.clone(),
         };
         let applied = input_of(place.applied_map(own(&maps, release)).ok()?);
-        let Input {
+        let HookInput {
             mut desired,
             rendering,
             ..
         } = value_or_record(&release.full_name, applied, unknown)?;
         // Take `replication` from the rendering if `desired.json` lacks it. A chart whose values
         // struct predates standbys declares that group outside the struct.
-        if desired.view().replication().role() == Choice::Absent {
+        if desired.view().replication().role() == EnumFieldValue::Absent {
             desired.values["replication"] = serde_json::json!(rendering.values.replication);
         }
         Some((release, desired))
@@ -147,7 +142,7 @@ fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, 
     Box::pin(async move {
         let mut unknown = Vec::new();
         let releases = with_values(api, releases, &mut unknown).await;
-        let has_backups = |desired: &Desired<Value>| desired.view().backup().enabled();
+        let has_backups = |desired: &DesiredRelease<Value>| desired.view().backup().enabled();
         let backed_up = releases.iter().filter(|(_, desired)| has_backups(desired));
         let backed_up: Vec<_> = backed_up.map(|(release, _)| *release).collect();
         let schedules = objects_of::<CronJob>(api, OF_HOOKS, &backed_up, &mut unknown).await;

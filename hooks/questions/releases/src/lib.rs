@@ -39,12 +39,8 @@ pub mod scheduled;
 pub mod servers;
 pub mod summaries;
 
-/// The former name of [`ReleaseRef`].
-pub use api::ReleaseRef as Place;
-pub use api::{Api, Refusal, ReleaseRef, Result};
+pub use api::{Api, ReleaseRef, Result, UserFacingError};
 pub use details::{Details, details};
 pub use operations::Operations;
 pub use releases::{Release, Releases, releases};
 pub use servers::ReleaseServerClient;
-/// The former name of [`ReleaseServerClient`].
-pub use servers::ReleaseServerClient as Servers;

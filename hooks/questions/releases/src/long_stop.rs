@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use midships_model::charts;
-use midships_model::desired::Desired;
+use midships_model::desired::DesiredRelease;
 use midships_model::view::ReleaseValues;
 use serde_json::Value;
 
@@ -16,7 +16,6 @@ pub const STOPPED_AT: &str = "stoppedAt";
 pub const LAST_STOP: &str = "lastStop";
 /// The key, in the release's lease ConfigMap, that describes the data found missing when a stopped
 /// release started again. It stays until a user accepts the loss.
-#[doc(hidden)]
 pub const LOST_IN_STOP: &str = "lostInStop";
 /// The default of `fileReservedTime`.
 const RETENTION_HOURS: u64 = 72;
@@ -35,7 +34,7 @@ pub fn retention(values: &Value) -> Duration {
 
 /// The messages that a start at `now` would lose, if the release was stopped at `since`.
 #[must_use]
-pub fn losses(desired: &Desired<Value>, since: &str, now: Timestamp) -> Vec<String> {
+pub fn losses(desired: &DesiredRelease<Value>, since: &str, now: Timestamp) -> Vec<String> {
     let (brokers, mut losses) = (desired.view().brokers(), Vec::new());
     let has_brokers = charts::product(&desired.chart)
         .is_some_and(|product| product.drops_messages_after_stop)

@@ -2,7 +2,7 @@
 
 use k8s_openapi::api::core::v1::Pod;
 use midships_client_kubernetes::fields::{component_of, main_container};
-use midships_model::fields::Bytes;
+use midships_model::fields::ByteQuantity;
 use midships_model::view::ReleaseValues;
 use serde_json::Value;
 
@@ -20,7 +20,6 @@ pub(crate) fn section_of(pod: &Pod) -> Option<&'static str> {
 
 /// A memory limit that is below the one for which a server's settings were chosen.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct LoweredLimit {
     /// The section of the values that has the `resources`.
     pub(crate) section: &'static str,
@@ -35,7 +34,7 @@ impl LoweredLimit {
     /// from these values.
     pub(crate) fn of(values: &Value, pod: &Pod) -> Option<Self> {
         let section = section_of(pod)?;
-        let mebibytes = |text: &str| Bytes(text.to_owned()).mebibytes();
+        let mebibytes = |text: &str| ByteQuantity(text.to_owned()).mebibytes();
         let declared = mebibytes(
             ReleaseValues::of(values)
                 .resources_of(section)

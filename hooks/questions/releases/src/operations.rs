@@ -71,9 +71,6 @@ pub struct LastActivity {
     pub seen: String,
 }
 
-/// The former name of [`LastActivity`].
-pub use self::LastActivity as Last;
-
 /// A progress counter.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[schemars(rename = "Counted")]
@@ -86,9 +83,6 @@ pub struct ProgressCounter {
     pub unit: String,
 }
 
-/// The former name of [`ProgressCounter`].
-pub use self::ProgressCounter as Counted;
-
 /// A problem that needs manual action.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[schemars(rename = "Obstacle")]
@@ -100,9 +94,6 @@ pub struct PlanProblem {
     /// How to fix the problem.
     pub remedy: String,
 }
-
-/// The former name of [`PlanProblem`].
-pub use self::PlanProblem as Obstacle;
 
 /// A finished plan.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
@@ -123,9 +114,6 @@ pub struct PastPlan {
     /// The cause, if the plan failed.
     pub problem: Option<PlanProblem>,
 }
-
-/// The former name of [`PastPlan`].
-pub use self::PastPlan as Past;
 
 /// Reads the current and past operations of a release.
 ///

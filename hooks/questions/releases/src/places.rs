@@ -18,12 +18,12 @@ use k8s_openapi::api::core::v1::{Pod, Service};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use kube::ResourceExt;
 use midships_client_kubernetes::Client;
-use midships_client_kubernetes::forward::Forward;
-use midships_model::desired::Desired;
+use midships_client_kubernetes::forward::PortForward;
+use midships_model::desired::DesiredRelease;
 use serde_json::Value;
 use tokio::net::TcpStream;
 
-use crate::api::{DynApi, Refusal, Result};
+use crate::api::{DynApi, Result, UserFacingError};
 use crate::details::{component_of, has_condition};
 
 /// How long a direct connection may take before port-forwarding is tried.
@@ -43,7 +43,7 @@ pub(crate) struct PodRoutes {
     exposed: BTreeMap<(Option<String>, u16), PodPort>,
     /// The Kubernetes client for port-forwarding, or `None` if connections go directly to pod IPs.
     tunnel: Option<Client>,
-    forwards: Arc<Mutex<BTreeMap<PodPort, Forward>>>,
+    forwards: Arc<Mutex<BTreeMap<PodPort, PortForward>>>,
 }
 
 impl PodRoutes {
@@ -76,7 +76,7 @@ impl PodRoutes {
     pub(crate) async fn choose_route(
         &mut self,
         api: &dyn DynApi,
-        desired: &Desired<Value>,
+        desired: &DesiredRelease<Value>,
         pods: &[Pod],
         (component, port): (&str, u16),
     ) -> Result<()> {
@@ -113,7 +113,7 @@ impl PodRoutes {
         let attempts = located
             .iter()
             .map(|(pod, _)| Box::pin(client.check_forward(pod, port)));
-        if let Some(refusal) = select_ok(attempts).await.err().map(Refusal::from) {
+        if let Some(refusal) = select_ok(attempts).await.err().map(UserFacingError::from) {
             if is_local {
                 return Ok(());
             }
@@ -135,11 +135,11 @@ impl PodRoutes {
                     "{cause}. A host responds on the pod IPs, but it may belong to another cluster, so no credentials were sent; \
                      if this machine's route to the pod IPs leads to this cluster, pass --trust-pod-ips"
                 );
-                return Err(Refusal { detail, ..refusal });
+                return Err(UserFacingError { detail, ..refusal });
             }
             if is_denied {
                 let detail = format!("the pods cannot be reached directly, and {cause}");
-                return Err(Refusal { detail, ..refusal });
+                return Err(UserFacingError { detail, ..refusal });
             }
         }
         self.tunnel = Some(client);

@@ -20,16 +20,12 @@ use serde_json::Value;
 use crate::api::{Api, DynApi, ReleaseRef, Result, labelled, resources};
 use crate::backup_jobs::BackupAction;
 pub use crate::details::PodCounts;
-/// The former name of [`PodCounts`].
-pub use crate::details::PodCounts as Ready;
 use crate::details::{CLUSTER, JobState, OF_HOOKS, PLAN, TRANSFER, state_of};
 use crate::doctor::catalog::FindingKind;
 use crate::families::is_operation_chart;
 pub use crate::health::Health;
 use crate::operations::{self, Operations};
 pub use crate::partial::UnreadablePart;
-/// The former name of [`UnreadablePart`].
-pub use crate::partial::UnreadablePart as Unknown;
 use crate::partial::value_or_record;
 use crate::scheduled::is_scheduled_job;
 

@@ -3,7 +3,7 @@
 use midships_questions_redis as of_redis;
 use midships_questions_rocketmq as of_rocketmq;
 
-use crate::api::{Api, Refusal, ReleaseRef, Result};
+use crate::api::{Api, ReleaseRef, Result, UserFacingError};
 pub use crate::families::redis::RedisPodClient;
 pub use crate::families::rocketmq::RocketmqPodClient;
 use crate::families::{self, redis, rocketmq};
@@ -13,17 +13,10 @@ use crate::families::{self, redis, rocketmq};
 #[derive(Debug)]
 pub enum ReleaseServerClient {
     /// A Redis or Valkey release.
-    Redis(RedisPodClient, of_redis::Scope),
+    Redis(RedisPodClient, of_redis::TargetServers),
     /// A RocketMQ release.
-    Rocketmq(RocketmqPodClient, of_rocketmq::Scope),
+    Rocketmq(RocketmqPodClient, of_rocketmq::QueryScope),
 }
-
-/// The former name of [`RedisPodClient`].
-pub use self::RedisPodClient as RedisPods;
-/// The former name of [`ReleaseServerClient`].
-pub use self::ReleaseServerClient as Servers;
-/// The former name of [`RocketmqPodClient`].
-pub use self::RocketmqPodClient as RocketmqPods;
 
 /// Creates a client for the servers of a Redis or RocketMQ release.
 ///
@@ -37,7 +30,7 @@ pub async fn of_release(api: &impl Api, place: &ReleaseRef) -> Result<ReleaseSer
     } else if family.name == rocketmq::FAMILY.name {
         rocketmq::connect(&access).map(|(pods, scope)| ReleaseServerClient::Rocketmq(pods, scope))
     } else {
-        Err(Refusal::absent(format!(
+        Err(UserFacingError::absent(format!(
             "this query is not available for {} releases",
             family.name
         )))

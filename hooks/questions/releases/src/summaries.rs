@@ -20,7 +20,6 @@ const BUDGET: Duration = Duration::from_secs(3);
 
 /// Which releases have their servers queried.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum ServerCheck {
     /// No servers are queried.
     Never,
@@ -30,12 +29,8 @@ pub enum ServerCheck {
     Always,
 }
 
-/// The former name of [`ServerCheck`].
-pub use self::ServerCheck as Check;
-
 /// What a release's health is based on.
 #[derive(Clone, Copy, Debug, Eq, JsonSchema, PartialEq, Serialize)]
-#[non_exhaustive]
 #[schemars(rename = "Source")]
 pub enum HealthSource {
     /// Kubernetes objects alone. A ready server may still reject writes.
@@ -44,12 +39,8 @@ pub enum HealthSource {
     Servers,
 }
 
-/// The former name of [`HealthSource`].
-pub use self::HealthSource as Source;
-
 /// [`Health`] with the states that it lacks.
 #[derive(Clone, Copy, Debug, Eq, JsonSchema, PartialEq, Serialize)]
-#[non_exhaustive]
 #[schemars(rename = "State")]
 pub enum ReleaseState {
     /// The value `stopped` is true, and no pod is wanted.
@@ -58,9 +49,6 @@ pub enum ReleaseState {
     #[serde(untagged)]
     Started(Health),
 }
-
-/// The former name of [`ReleaseState`].
-pub use self::ReleaseState as State;
 
 impl std::fmt::Display for ReleaseState {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -76,7 +64,6 @@ impl std::fmt::Display for ReleaseState {
 #[serde(rename_all = "camelCase")]
 // Generated API clients know it by its released name.
 #[schemars(rename = "Release")]
-#[non_exhaustive]
 pub struct Summary {
     /// Its namespace.
     pub namespace: String,
@@ -101,7 +88,6 @@ pub struct Summary {
 /// The releases that the caller can read.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[schemars(rename = "Releases")]
-#[non_exhaustive]
 pub struct Summaries {
     /// Sorted by namespace and name.
     pub releases: Vec<Summary>,

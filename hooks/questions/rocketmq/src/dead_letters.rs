@@ -24,7 +24,6 @@ pub const READABLE: u32 = 4;
 
 /// The dead letters in one queue of one broker.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct DeadLetterQueue {
     /// The queue ID.
     pub queue: u32,
@@ -33,9 +32,6 @@ pub struct DeadLetterQueue {
     /// The offsets of the dead letters that have not been resent.
     pub waiting: Range<u64>,
 }
-
-// Keeps the released name available.
-pub use self::DeadLetterQueue as Parked;
 
 /// The dead-letter topic of a group.
 #[must_use]
@@ -103,7 +99,6 @@ pub async fn unknown_group(masters: &[Master<'_>], group: &str) -> Option<Proble
 /// The dead letters of a group.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct DeadLetters {
     /// The consumer group.
     pub group: String,

@@ -55,9 +55,6 @@ pub struct ConsumerClient {
     pub version: String,
 }
 
-/// The former name of [`ConsumerClient`].
-pub use self::ConsumerClient as Member;
-
 /// The state of a consumer group on one broker.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]

@@ -26,16 +26,12 @@ mod tests;
 pub mod topics;
 
 pub use ask::AdminTransport;
-/// The former name of [`AdminTransport`].
-pub use ask::AdminTransport as Servers;
 pub use clusters::Clusters;
 pub use groups::Groups;
 pub use landscape::NameServer;
-pub use midships_answers::{Problem, QueryResult, Told};
+pub use midships_answers::{Problem, QueryResult};
 pub use offsets::Offsets;
 pub use progress::ConsumerLag;
-/// The former name of [`ConsumerLag`].
-pub use progress::ConsumerLag as Progress;
 pub use topics::Topics;
 
 /// Selects the clusters, topics and consumer groups that a query covers.
@@ -52,6 +48,3 @@ pub struct QueryScope {
     /// Restricts the query to this consumer group, if it covers groups.
     pub group: Option<String>,
 }
-
-/// The former name of [`QueryScope`].
-pub use self::QueryScope as Scope;

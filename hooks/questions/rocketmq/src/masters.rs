@@ -37,9 +37,6 @@ pub trait BrokerTransport {
     ) -> LocalBoxFuture<'a, Result<MessageReply, CallError>>;
 }
 
-/// The former name of [`BrokerTransport`].
-pub use self::BrokerTransport as Brokers;
-
 impl BrokerTransport for Client {
     fn request<'a>(
         &'a self,
@@ -65,7 +62,6 @@ impl AdminTransport for &dyn BrokerTransport {
 }
 
 /// The master of a broker group, with its topics and consumer offsets as of its discovery.
-#[non_exhaustive]
 pub struct Master<'a> {
     brokers: &'a dyn BrokerTransport,
     version: ProductVersion,

@@ -18,7 +18,6 @@ const LONGEST_BODY: usize = 64 << 10;
 /// A message. All text is escaped for printing.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Message {
     /// The message ID that producers and consumers log.
     pub id: String,
@@ -48,7 +47,6 @@ pub struct Message {
 /// The application data in a message.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Content {
     /// The body as text.
     pub body: String,

@@ -29,9 +29,6 @@ pub struct ConsumerLag {
     pub problems: Vec<Problem>,
 }
 
-/// The former name of [`ConsumerLag`].
-pub use self::ConsumerLag as Progress;
-
 /// The lag of one consumer group.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]

@@ -24,7 +24,6 @@ const AT_ONCE: usize = 8;
 /// The criteria of a message search. Without an ID or a key, the selected topic is read by store
 /// time.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct SearchCriteria {
     /// A message ID or an offset message ID, or several with commas between them, as clients log them for a batch.
     pub id: Option<String>,
@@ -40,13 +39,9 @@ pub struct SearchCriteria {
     pub with_content: bool,
 }
 
-/// The former name of [`SearchCriteria`].
-pub use self::SearchCriteria as Search;
-
 /// Whether a consumer group has consumed a message.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum ConsumptionState {
     /// The group's offset is past the message. The group may also have filtered the message out, or be retrying it.
     Consumed,
@@ -58,12 +53,8 @@ pub enum ConsumptionState {
     Resent,
 }
 
-/// The former name of [`ConsumptionState`].
-pub use self::ConsumptionState as Consumption;
-
 /// A message that was found.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct FoundMessage {
     /// The message's position and metadata.
     #[serde(flatten)]
@@ -72,13 +63,9 @@ pub struct FoundMessage {
     pub groups: BTreeMap<String, ConsumptionState>,
 }
 
-// Keeps the released name available.
-pub use self::FoundMessage as Found;
-
 /// The result of a search.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct SearchResult {
     /// The messages, oldest first.
     pub messages: Vec<FoundMessage>,
@@ -87,9 +74,6 @@ pub struct SearchResult {
     /// Failed requests, and other reasons why the search may be incomplete.
     pub problems: Vec<Problem>,
 }
-
-/// The former name of [`SearchResult`].
-pub use self::SearchResult as Messages;
 
 impl SearchResult {
     /// Searches the topic that `scope` names, or all application topics if it names none.

@@ -7,9 +7,9 @@ use std::io;
 use midships_client_rocketmq::answer::{NO_TOPIC, answered};
 use midships_client_rocketmq::{
     Answer, BrokerGroup, CallError, ClientConnection, ClusterInfo, ConsumeStatistics,
-    ConsumerConnections, ConsumerOffsets, DecodeError, ProductVersion, QueueExtent, QueueProgress,
-    ReplicationStatus, Reply, Request, SubscriptionGroup, SubscriptionGroups, TopicConfiguration,
-    TopicConfigurations, TopicStatistics, decode, encode,
+    ConsumerConnections, ConsumerOffsets, DecodeError, ProductVersion, QueueOffsetRange,
+    QueueProgress, ReplicationStatus, Reply, Request, SubscriptionGroup, SubscriptionGroups,
+    TopicConfiguration, TopicConfigurations, TopicStatistics, decode, encode,
 };
 
 use crate::QueryScope;
@@ -181,10 +181,10 @@ impl Broker {
         })
     }
 
-    fn extent(&self, topic: &str, queue: u32) -> QueueExtent {
+    fn extent(&self, topic: &str, queue: u32) -> QueueOffsetRange {
         let places = self.queues.get(topic).and_then(|queues| queues.get(&queue));
         let (minimum_offset, maximum_offset) = places.copied().unwrap_or_default();
-        QueueExtent {
+        QueueOffsetRange {
             broker: self.name.clone(),
             topic: topic.to_owned(),
             queue,

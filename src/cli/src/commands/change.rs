@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::path::Path;
 
 use midships_generate::{
-    Change, ChangePreview, Changes, Effect, Risk, RiskKind, Side, ValuesFiles, render, shown,
-    write_yaml,
+    ChangeEffect, ChangePreview, FieldChange, RiskKind, UpgradeChanges, UpgradeRisk, UpgradeSide,
+    ValuesFiles, render, shown, write_yaml,
 };
 use serde_json::Value;
 use snafu::{ResultExt, ensure};
@@ -42,8 +42,8 @@ pub fn run(
     match target.change(&old, &new)? {
         ChangePreview::Refused(side, findings) => {
             let (file, text) = match side {
-                Side::Old => (options.old.display().to_string(), &old),
-                Side::New => (new_name, &new),
+                UpgradeSide::Old => (options.old.display().to_string(), &old),
+                UpgradeSide::New => (new_name, &new),
             };
             let shown = render(&findings, text, &file, is_coloured());
             printer
@@ -98,11 +98,11 @@ fn new_values(options: &arguments::ChangeOptions, old: &str) -> Result<(String, 
 }
 
 /// The lines that describe changes and their risks.
-pub(super) fn describe(changes: &[Change], risks: &[Risk]) -> Vec<String> {
+pub(super) fn describe(changes: &[FieldChange], risks: &[UpgradeRisk]) -> Vec<String> {
     let mut lines = Vec::new();
     for change in changes {
         let refused = match change.effect {
-            Effect::Refused => "refused: ",
+            ChangeEffect::Refused => "refused: ",
             _ => "",
         };
         let (old, new) = (shown(&change.old), shown(&change.new));
@@ -177,7 +177,7 @@ fn only_in(sign: char, own: &[String], other: &[String]) -> Vec<String> {
     lines
 }
 
-fn print_changes(changes: &Changes, printer: &mut Printer<'_>) -> Result<(), Error> {
+fn print_changes(changes: &UpgradeChanges, printer: &mut Printer<'_>) -> Result<(), Error> {
     for line in describe(&changes.changes, &changes.risks) {
         printer.data(line).context(OutputSnafu)?;
     }

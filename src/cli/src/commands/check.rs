@@ -4,7 +4,8 @@ use std::path::Path;
 use std::slice;
 
 use midships_generate::{
-    Finding, Release, Report, Severity, ValuesFiles, decode, mask_findings, read_yaml, render,
+    CheckReport, Finding, HelmRelease, Severity, ValuesFiles, decode, mask_findings, read_yaml,
+    render,
 };
 use serde_json::Value;
 use snafu::{ResultExt, ensure};
@@ -69,7 +70,7 @@ pub fn run(
         files.push(CheckedFile::read(path)?);
     }
     files.extend(from_flags(options, &files)?);
-    let release = options.release.as_ref().map(|name| Release {
+    let release = options.release.as_ref().map(|name| HelmRelease {
         name: name.clone(),
         namespace: options.namespace.clone(),
     });
@@ -294,7 +295,7 @@ fn validate_files(
 fn report(files: &[CheckedFile], chart: &str) -> Result<Value, Error> {
     let mut combined = Value::Null;
     for file in files {
-        let mut report = serde_json::to_value(Report::new(&file.name, chart, &file.findings))
+        let mut report = serde_json::to_value(CheckReport::new(&file.name, chart, &file.findings))
             .context(JsonSnafu)?;
         for key in ["findings", "warnings"] {
             if files.len() > 1
@@ -344,7 +345,7 @@ fn collect_findings(
     target: &TargetChart,
     text: &str,
     before: Option<&str>,
-    release: Option<&Release>,
+    release: Option<&HelmRelease>,
 ) -> Result<Vec<Finding>, Error> {
     let mut findings = target.validate(text, release)?;
     if let Some(before) = before.filter(|_| findings.is_empty()) {

@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
-use midships_generate::{Comparison, NarrowedField, ReleaseUpgrade, RiskKind, UpgradeOutcome};
+use midships_generate::{
+    NarrowedField, OfferingComparison, ReleaseUpgrade, RiskKind, UpgradeOutcome,
+};
 use snafu::ResultExt;
 
 use super::change::describe;
@@ -97,7 +99,7 @@ fn can_lose_data(release: &ReleaseUpgrade) -> bool {
 
 /// Summarizes the comparison in one line: the overall result, and the number of releases with each
 /// upgrade outcome.
-fn summary(comparison: &Comparison, are_examples: bool) -> String {
+fn summary(comparison: &OfferingComparison, are_examples: bool) -> String {
     let releases = &comparison.releases;
     let with = |outcome| {
         releases
@@ -145,7 +147,7 @@ fn summary(comparison: &Comparison, are_examples: bool) -> String {
     )
 }
 
-fn lines(comparison: &Comparison) -> Vec<String> {
+fn lines(comparison: &OfferingComparison) -> Vec<String> {
     let (locked, narrowed): (Vec<_>, Vec<_>) = comparison
         .fields
         .iter()

@@ -1,6 +1,6 @@
 //! `midships image`: packs the hook or console binary into a container image archive.
 
-use midships_publish::{Image, Program};
+use midships_publish::{Image, PublishedProgram};
 use snafu::ResultExt;
 
 use super::{CommandOutcome, Error, ImageSnafu, OutputSnafu, read, write};
@@ -18,8 +18,8 @@ pub fn run(
     let binary = read(&options.binary)?;
     let created = options.created.timestamp;
     let program = match options.program {
-        arguments::Program::Hook => Program::Hook,
-        arguments::Program::Console => Program::Console,
+        arguments::Program::Hook => PublishedProgram::Hook,
+        arguments::Program::Console => PublishedProgram::Console,
     };
     let limit = (!options.allow_large_images).then_some(program.largest());
     let image = Image::with_size_limit(program, &binary, env!("CARGO_PKG_VERSION"), created, limit)

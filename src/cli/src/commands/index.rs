@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use midships_publish::{BaseAddress, Index, OverwritePolicy, Timestamp};
+use midships_publish::{Index, OverwritePolicy, RepositoryBaseUrl, Timestamp};
 use snafu::{OptionExt, ResultExt, ensure};
 
 use super::{
@@ -26,7 +26,7 @@ pub fn run(
     options: &arguments::IndexOptions,
     printer: &mut Printer<'_>,
 ) -> Result<CommandOutcome, Error> {
-    let base = BaseAddress::parse(&options.url).context(IndexSnafu)?;
+    let base = RepositoryBaseUrl::parse(&options.url).context(IndexSnafu)?;
     let directory = &options.directory;
     let created = options.created.timestamp;
     let (mut archives, subdirectories) = archives(directory)?;
@@ -98,7 +98,7 @@ fn file_name(path: &Path) -> Result<&str, Error> {
 fn add_subdirectory(
     all: &mut Archives,
     directory: &Path,
-    base: &BaseAddress,
+    base: &RepositoryBaseUrl,
     created: Timestamp,
     printer: &mut Printer<'_>,
 ) -> Result<(), Error> {

@@ -311,7 +311,7 @@ pub enum Error {
     #[snafu(display("{source}"))]
     PostRender {
         /// The syntax error or the policy violations.
-        source: midships_post_render::Refusal,
+        source: midships_post_render::StreamRejection,
     },
     /// The async runtime for registry requests cannot be started.
     #[snafu(display("unable to initialize networking: {source}"))]

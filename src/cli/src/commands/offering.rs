@@ -4,8 +4,8 @@ use std::io;
 use std::path::Path;
 
 use midships_generate::{
-    self as generate, Answer, DocsUrl, Finding, Icon, Offering, OutputPlan, OwnImage, Reading,
-    Release,
+    self as generate, ChangePreview, DocsUrl, Finding, HelmRelease, Icon, MidshipsImage, Offering,
+    OfferingReadResult, OutputPlan,
 };
 use snafu::{ResultExt, ensure};
 
@@ -59,7 +59,11 @@ impl TargetChart {
     ///
     /// # Errors
     /// When the chart is unknown.
-    pub fn validate(&self, text: &str, release: Option<&Release>) -> Result<Vec<Finding>, Error> {
+    pub fn validate(
+        &self,
+        text: &str,
+        release: Option<&HelmRelease>,
+    ) -> Result<Vec<Finding>, Error> {
         match self {
             Self::Chart(chart) => generate::validate(chart, text, release),
             Self::Offering(offering) => offering.validate(text, release),
@@ -111,7 +115,7 @@ impl TargetChart {
     ///
     /// # Errors
     /// When the chart is unknown.
-    pub fn change(&self, old: &str, new: &str) -> Result<Answer, Error> {
+    pub fn change(&self, old: &str, new: &str) -> Result<ChangePreview, Error> {
         match self {
             Self::Chart(chart) => generate::change(chart, old, new),
             Self::Offering(offering) => offering.change(old, new),
@@ -231,7 +235,7 @@ impl InvalidOffering {
 /// When the file is unreadable or invalid.
 pub fn read_valid_offering(
     path: &Path,
-    images: &[OwnImage],
+    images: &[MidshipsImage],
     docs: Option<&DocsUrl>,
     printer: &mut Printer<'_>,
 ) -> Result<Offering, Error> {
@@ -245,7 +249,7 @@ pub fn read_valid_offering(
 /// Reads an offering file and its icon.
 fn read(
     path: &Path,
-    images: &[OwnImage],
+    images: &[MidshipsImage],
     docs: Option<&DocsUrl>,
 ) -> Result<Result<Offering, InvalidOffering>, Error> {
     let bytes = input::read(path, input::LIMIT_MIB).context(ReadSnafu { path })?;
@@ -256,8 +260,8 @@ fn read(
             match Offering::read_with_docs(text, icon.as_ref(), images, docs)
                 .context(OfferingSnafu)?
             {
-                Reading::Offering(offering) => return Ok(Ok(*offering)),
-                Reading::Refused(findings) => findings,
+                OfferingReadResult::Offering(offering) => return Ok(Ok(*offering)),
+                OfferingReadResult::Refused(findings) => findings,
             }
         }
     };

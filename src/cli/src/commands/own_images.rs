@@ -5,8 +5,10 @@ use std::path::PathBuf;
 use std::{env, fs};
 
 use flate2::read::GzDecoder;
-use midships_generate::{CONSOLE_IMAGE, HOOK_IMAGE, OwnImage};
-use midships_publish::{Artifact, Destination, Image, Program, Timestamp, image_artifacts};
+use midships_generate::{CONSOLE_IMAGE, HOOK_IMAGE, MidshipsImage};
+use midships_publish::{
+    Artifact, Destination, Image, PublishedProgram, Timestamp, image_artifacts,
+};
 use serde_json::Value;
 use snafu::{OptionExt, ResultExt};
 
@@ -14,7 +16,7 @@ use super::{ArchitectureSnafu, Error, ImageSnafu, NoImageSnafu, PushSnafu, ReadS
 
 /// Finds the image archives of the hook or the console that came with `midships` in the release archive. Without them, it
 /// falls back to that program's binary next to `midships`.
-pub(super) fn find(program: Program) -> Result<Vec<PathBuf>, Error> {
+pub(super) fn find(program: PublishedProgram) -> Result<Vec<PathBuf>, Error> {
     let name = program.repository();
     let own = env::current_exe().and_then(fs::canonicalize).ok();
     let found = own.and_then(|own| {
@@ -33,7 +35,7 @@ pub(super) fn find(program: Program) -> Result<Vec<PathBuf>, Error> {
 
 /// Builds one image from each binary, or from the binary in each archive of `midships image`.
 pub(super) fn build(
-    program: Program,
+    program: PublishedProgram,
     paths: &[PathBuf],
     created: Timestamp,
     limit: Option<usize>,
@@ -49,7 +51,7 @@ pub(super) fn build(
     paths.iter().map(one).collect()
 }
 
-fn binary_in(archive: &[u8], program: Program) -> io::Result<Vec<u8>> {
+fn binary_in(archive: &[u8], program: PublishedProgram) -> io::Result<Vec<u8>> {
     let manifest: Value = serde_json::from_slice(&file_in(archive, "manifest.json")?)?;
     let layer = manifest[0]["Layers"][0].as_str().unwrap_or("layer");
     let layer = file_in(archive, layer)?;
@@ -72,21 +74,21 @@ fn file_in(archive: impl Read, name: &str) -> io::Result<Vec<u8>> {
 }
 
 /// The path of the values field that holds the image of the hook or the console.
-pub(super) fn field(program: Program) -> &'static str {
+pub(super) fn field(program: PublishedProgram) -> &'static str {
     match program {
-        Program::Hook => HOOK_IMAGE,
-        Program::Console => CONSOLE_IMAGE,
+        PublishedProgram::Hook => HOOK_IMAGE,
+        PublishedProgram::Console => CONSOLE_IMAGE,
     }
 }
 
 /// Returns the OCI artifacts to push for the images of the hook or the console, and the image
 /// reference to use as the default in the charts' values.
 pub(super) fn in_registry(
-    program: Program,
+    program: PublishedProgram,
     images: Vec<Image>,
     destination: &Destination,
     pull_registry: Option<&str>,
-) -> Result<(Vec<Artifact>, Option<OwnImage>), Error> {
+) -> Result<(Vec<Artifact>, Option<MidshipsImage>), Error> {
     let artifacts = image_artifacts(images).context(ArchitectureSnafu)?;
     let Some(tagged) = artifacts.last() else {
         return Ok((artifacts, None));
@@ -96,7 +98,7 @@ pub(super) fn in_registry(
         None => destination.clone(),
     };
     let name = seen.pull_name(tagged).context(PushSnafu)?;
-    let default = OwnImage {
+    let default = MidshipsImage {
         field: field(program),
         repository: name.repository,
         tag: name.tag,

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::path::Path;
 
 use flate2::read::GzDecoder;
-use midships_generate::{Chart, OwnImage, portal_charts};
+use midships_generate::{Chart, MidshipsImage, portal_charts};
 use midships_publish::{Package, Timestamp};
 use snafu::{OptionExt, ResultExt, ensure};
 
@@ -29,7 +29,7 @@ pub fn run(
         .hook_image_ref
         .iter()
         .chain(&options.console_image_ref);
-    let images: Vec<OwnImage> = images.cloned().collect();
+    let images: Vec<MidshipsImage> = images.cloned().collect();
     let charts = selected_charts(&options.charts, &images, printer)?;
     let packages = pack(&charts, options.created.timestamp)?;
     for package in &packages {
@@ -84,7 +84,7 @@ fn is_midships_chart(path: &Path) -> bool {
 /// When a chart name is unknown, an offering file is unreadable or invalid, or a chart cannot be generated.
 pub fn selected_charts(
     options: &arguments::ChartSelection,
-    images: &[OwnImage],
+    images: &[MidshipsImage],
     printer: &mut Printer<'_>,
 ) -> Result<Vec<Chart>, Error> {
     let (docs, portal) = (options.docs_url.as_ref(), options.portal.form());

@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use midships_publish::{
     Artifact, CaCertificates, ConnectionSettings, Credentials, CredentialsSource, Destination,
-    OverwritePolicy, Program, Progress, ProgressBars, ProgressLines, Protocol, PushResult,
-    Registry, RegistryError, SigningKey, TagState, without_line_end,
+    OverwritePolicy, ProgressBars, ProgressLines, Protocol, PublishedProgram, PushProgressReporter,
+    PushResult, Registry, RegistryError, SigningKey, TagState, without_line_end,
 };
 use snafu::{OptionExt, ResultExt};
 
@@ -142,13 +142,13 @@ fn artifacts(
     let mut artifacts = Vec::new();
     let mut images = Vec::new();
     for (given, program) in [
-        (&options.hook_image, Program::Hook),
-        (&options.console_image, Program::Console),
+        (&options.hook_image, PublishedProgram::Hook),
+        (&options.console_image, PublishedProgram::Console),
     ] {
         let paths = match program {
             _ if !options.with_images || !given.is_empty() => given.clone(),
-            Program::Hook => own_images::find(program)?,
-            Program::Console => own_images::find(program).unwrap_or_default(),
+            PublishedProgram::Hook => own_images::find(program)?,
+            PublishedProgram::Console => own_images::find(program).unwrap_or_default(),
         };
         let limit = (!options.allow_large_images).then_some(program.largest());
         let built = own_images::build(program, &paths, created, limit)?;
@@ -170,8 +170,8 @@ pub(super) async fn push(
     existing: OverwritePolicy,
     key: Option<&SigningKey>,
 ) -> Result<Vec<PushResult>, RegistryError> {
-    let progress: &Arc<dyn Progress> = &if io::stderr().is_terminal() {
-        Arc::new(ProgressBars::default()) as Arc<dyn Progress>
+    let progress: &Arc<dyn PushProgressReporter> = &if io::stderr().is_terminal() {
+        Arc::new(ProgressBars::default()) as Arc<dyn PushProgressReporter>
     } else {
         Arc::new(ProgressLines::new(io::stderr()))
     };

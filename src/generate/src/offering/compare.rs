@@ -21,7 +21,6 @@ use crate::yaml;
 /// The result of comparing two versions of an offering.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct OfferingComparison {
     /// Whether every release can upgrade with its current values: the given releases, or any release if none were given.
     pub compatible: bool,
@@ -35,7 +34,6 @@ pub struct OfferingComparison {
 
 /// A field that accepts fewer values than before.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct NarrowedField {
     /// The field's path.
     pub path: String,
@@ -46,7 +44,6 @@ pub struct NarrowedField {
 /// Whether a release can move to the new version.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum UpgradeOutcome {
     /// The release can upgrade with its current values.
     Upgrades,
@@ -61,7 +58,6 @@ pub enum UpgradeOutcome {
 /// The effect of the new offering version on one release.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct ReleaseUpgrade {
     /// The name of the release's values file, or a description of its values.
     pub name: String,
@@ -174,7 +170,6 @@ impl Offering {
 
 impl NarrowedField {
     /// The description of a field that users can no longer set in the new offering version.
-    #[doc(hidden)]
     pub const LOCKED: &str = "can no longer be set";
 }
 

@@ -2,7 +2,7 @@
 
 use midships_model::fields::{Image, Resources};
 use midships_model::model::ChartModel;
-use midships_model::redis::servers::{Groups, Servers};
+use midships_model::redis::servers::{ServerValues, SharedFieldGroups};
 use midships_model::redis::tuning::BundledModules;
 use midships_model::redis::version::Version;
 use midships_model::redis::{
@@ -177,7 +177,7 @@ fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
 pub(super) struct RedisChartInputs<'a> {
     pub chart: &'static str,
     /// The values groups that all Redis charts have.
-    pub groups: Groups<'a>,
+    pub groups: SharedFieldGroups<'a>,
     /// The number of server pods.
     pub servers: u32,
     /// The `imageRegistry` value.
@@ -268,7 +268,7 @@ impl RedisChartInputs<'_> {
 }
 
 /// Returns the server image: the official image of the version, unless the values override it.
-fn server_image(groups: &Groups<'_>) -> Image {
+fn server_image(groups: &SharedFieldGroups<'_>) -> Image {
     let set = &groups.server.image;
     let or = |set: &str, otherwise: &str| {
         let text = if set.is_empty() { otherwise } else { set };

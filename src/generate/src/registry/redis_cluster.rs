@@ -2,7 +2,7 @@
 
 use midships_model::model::ChartModel;
 use midships_model::redis::cluster_standby;
-use midships_model::redis::servers::Servers;
+use midships_model::redis::servers::ServerValues;
 use midships_model::redis_cluster::{self, Values, shards};
 use serde_json::{Value, json};
 

@@ -1,7 +1,7 @@
 //! The chart `redis-sentinel`: a master of Redis or Valkey with replicas, and the Sentinels that replace it.
 
 use midships_model::model::ChartModel;
-use midships_model::redis::servers::Servers;
+use midships_model::redis::servers::ServerValues;
 use midships_model::redis_sentinel::{self, Values, haproxy, outside, sentinels, servers};
 use serde_json::{Value, json};
 

@@ -31,7 +31,6 @@ impl ValuesFiles {
     ///
     /// # Errors
     /// The YAML errors of the files, or that none of them has this path.
-    #[doc(hidden)]
     pub fn merge_subchart(
         texts: &[&str],
         subchart: Option<&str>,

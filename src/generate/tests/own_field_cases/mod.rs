@@ -1,7 +1,7 @@
 //! Offerings with random own fields, and random values for them. The same seed gives the same cases.
 
 use fastrand::Rng;
-use midships_generate::{Offering, Reading};
+use midships_generate::{Offering, OfferingReadResult};
 use serde_json::{Map, Value, json};
 
 const FIELDS: usize = 20;
@@ -93,11 +93,11 @@ impl Case {
             "fields": fields, "locked": {"extraManifests": [manifest]},
         });
         match Offering::read(&yaml(&file), None, &[]).unwrap() {
-            Reading::Offering(offering) => Self {
+            OfferingReadResult::Offering(offering) => Self {
                 offering: *offering,
                 rounds,
             },
-            Reading::Refused(findings) => panic!("{file}\n{findings:#?}"),
+            OfferingReadResult::Refused(findings) => panic!("{file}\n{findings:#?}"),
         }
     }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use midships_generate::merged;
-use midships_model::redis::servers::Servers;
+use midships_model::redis::servers::ServerValues;
 use midships_model::redis::settings;
 use midships_model::redis::version::Version;
 use midships_model::{redis, redis_cluster};
@@ -18,7 +18,7 @@ fn configuration_of(rendered: &str) -> BTreeSet<&str> {
 }
 
 /// That a new server has what a running one of the same values is told.
-fn has_online_settings(lines: &BTreeSet<&str>, values: &impl Servers, given: &str) {
+fn has_online_settings(lines: &BTreeSet<&str>, values: &impl ServerValues, given: &str) {
     let groups = values.groups();
     for (key, value) in values.online_settings() {
         let is_there = |value: &str| lines.contains(format!("{key} {value}").as_str());

@@ -1,7 +1,7 @@
 //! The fields that all server charts share: extra Services, the connection Secret, disruption budgets and pod settings.
 
 use midships_generate::{ChartModel, merged, models};
-use midships_model::redis::{self, servers::Servers};
+use midships_model::redis::{self, servers::ServerValues};
 use serde_json::{Value, json};
 
 use super::ordinary_values::{all_workloads, containers, render, stored};

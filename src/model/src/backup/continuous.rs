@@ -9,7 +9,6 @@ pub(crate) const DRILL_SCHEDULE: &str = "0 4 * * 0";
 /// Fields of `backup` in the Redis charts.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct ContinuousBackupFields {
     /// Records every write in the backup destination, so that you can restore the data of any moment.
     #[schemars(title = "Point-in-time recovery")]
@@ -20,7 +19,6 @@ pub struct ContinuousBackupFields {
 /// Fields of `backup.continuous`.
 #[derive(Clone, Debug, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct ContinuousBackupSettings {
     /// Run a recorder that stores the replication stream (version 7.0 or later). No server restarts.
     #[schemars(title = "Enable continuous backup")]

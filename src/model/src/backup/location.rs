@@ -54,7 +54,6 @@ pub enum Authentication {
 
 /// The checksum header of uploads.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-#[non_exhaustive]
 pub enum Checksum {
     /// SHA-256 for Amazon S3, and none for other services.
     #[default]

@@ -9,7 +9,6 @@ use crate::fields::{PassThroughObject, annotations_schema, labels_schema};
 /// Fields of `storage`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct PvcFields {
     /// Allow a change of `className` or a smaller `size`. The upgrade gives one pod at a time a new PVC, and refills it from its peers.
     #[schemars(title = "Replace volumes")]

@@ -25,9 +25,6 @@ pub enum HookLogOutputPolicy {
     Never,
 }
 
-/// The former name of [`HookLogOutputPolicy`].
-pub use self::HookLogOutputPolicy as OutputLogs;
-
 /// Settings of the hook Jobs, which run operations before and after an upgrade.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -66,6 +63,3 @@ pub struct HookJobSettings {
     #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍度", "x-help-zh" = "Hook Pod 的容忍度，写法同 Kubernetes。", "x-level" = "expert", "x-mutability" = "online"))]
     pub tolerations: Vec<PassThroughObject>,
 }
-
-/// The former name of [`HookJobSettings`].
-pub use self::HookJobSettings as Hook;

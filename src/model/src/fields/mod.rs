@@ -28,9 +28,6 @@ use serde_json::{Map, Value, json};
 /// A fragment of a Kubernetes object that the chart passes through unchanged.
 pub type PassThroughObject = Map<String, Value>;
 
-/// The former name of [`PassThroughObject`].
-pub use self::PassThroughObject as Passed;
-
 /// The schema of a label map, with the Kubernetes syntax for keys and values.
 pub(crate) fn labels_schema(_: &mut SchemaGenerator) -> Schema {
     json_schema!({
@@ -208,9 +205,6 @@ impl JsonSchema for Cpu {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ByteQuantity(pub String);
 
-/// The former name of [`ByteQuantity`].
-pub use self::ByteQuantity as Bytes;
-
 impl ByteQuantity {
     /// The amount in mebibytes, rounded down. None if it is not a quantity.
     #[must_use]
@@ -314,9 +308,6 @@ pub enum PvcRetention {
     Delete,
 }
 
-/// The former name of [`PvcRetention`].
-pub use self::PvcRetention as Retention;
-
 /// The data volume of each pod, and its retention.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -390,9 +381,6 @@ pub enum WhenUnsatisfiable {
     ScheduleAnyway,
 }
 
-/// The former name of [`WhenUnsatisfiable`].
-pub use self::WhenUnsatisfiable as Unsatisfiable;
-
 /// A topology spread constraint.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -410,9 +398,6 @@ pub struct TopologySpreadConstraint {
     pub when_unsatisfiable: WhenUnsatisfiable,
 }
 
-/// The former name of [`TopologySpreadConstraint`].
-pub use self::TopologySpreadConstraint as Spread;
-
 /// An environment variable of a container.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -428,7 +413,7 @@ pub struct EnvironmentVariable {
     pub value: Option<String>,
     /// Source of the value, in Kubernetes format (`valueFrom`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(with = "Passed")]
+    #[schemars(with = "PassThroughObject")]
     #[schemars(title = "Value from", extend("x-title-zh" = "值的来源", "x-help-zh" = "写法同 Kubernetes 容器（valueFrom）。"))]
     pub value_from: Option<PassThroughObject>,
 }
@@ -444,9 +429,6 @@ pub struct NamedVolumeOrMount {
     #[serde(flatten)]
     pub rest: PassThroughObject,
 }
-
-/// The former name of [`NamedVolumeOrMount`].
-pub use self::NamedVolumeOrMount as Named;
 
 /// Scheduling settings and additions for a component's pods.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -509,9 +491,6 @@ pub struct PodSettings {
     #[schemars(extend("x-title-zh" = "启动超时", "x-help-zh" = "允许的启动时间，超时后启动探针会重启容器。", "x-unit" = "s", "x-level" = "expert", "x-mutability" = "restart"))]
     pub startup_seconds: u32,
 }
-
-/// The former name of [`PodSettings`].
-pub use self::PodSettings as Pod;
 
 impl Default for PodSettings {
     fn default() -> Self {

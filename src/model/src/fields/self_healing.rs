@@ -60,7 +60,6 @@ impl Default for SelfHealing {
 /// Fields of `selfHealing`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct SelfHealingRestartFields {
     /// Also perform the rolling restarts that `kubectl rollout restart` or Reloader request, unless they would lose data.
     #[schemars(title = "Perform pending restarts")]
@@ -72,6 +71,3 @@ pub struct SelfHealingRestartFields {
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "节点丢失后重建", "x-help-zh" = "节点被删除或带有 out-of-service 污点后，如果其他 Pod 持有数据，则为该节点上的 Pod 更换存储卷。此项会添加一个用于读取 Node 和 PV 的 ClusterRole。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.4.0"))]
     pub rebuild_after_node_loss: bool,
 }
-
-/// The former name of [`SelfHealingRestartFields`].
-pub use self::SelfHealingRestartFields as HealingRestarts;

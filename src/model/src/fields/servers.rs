@@ -118,7 +118,6 @@ impl Default for ReplacementCheckField {
 /// Top-level fields of the charts that have servers.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct ReleaseStopFields {
     /// Stop all pods, and keep the Services, Secrets and PVCs. Backups, self-healing and alerts pause. Set to false to start again.
     #[schemars(title = "Stopped")]

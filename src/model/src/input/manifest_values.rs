@@ -18,7 +18,6 @@ use crate::rocketmq::name_servers::ExtraNameServers;
 /// The typed values of `manifest.json`. A field that a chart lacks has its default.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct ManifestValues {
     /// The top-level fields that stop and start the release.
     #[serde(flatten)]

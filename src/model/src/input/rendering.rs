@@ -15,7 +15,6 @@ pub const INIT_PASSWORD: &str = "init-password";
 /// The hook's input besides `desired.json`.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-#[non_exhaustive]
 #[allow(
     clippy::struct_excessive_bools,
     reason = "the chart sets them independently"
@@ -51,7 +50,6 @@ pub struct RenderTimeInput {
     pub pods: Option<BTreeMap<String, Value>>,
     /// For the post-upgrade Job, the pod template of each component as the chart rendered it,
     /// before any post-renderer.
-    #[doc(hidden)]
     pub chart_pods: BTreeMap<String, Value>,
     /// The labels of each pod template, if the templates could not check them against existing Services.
     pub pod_labels: Vec<BTreeMap<String, String>>,
@@ -80,7 +78,6 @@ pub struct RenderTimeInput {
 /// `manifest.json`: the values that `desired.json` omits.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct ManifestJson {
     /// Whether the release keeps the defaults of an older chart.
     pub legacy_defaults: Option<bool>,
@@ -91,7 +88,6 @@ pub struct ManifestJson {
 /// The differences between this rendering and that of the first released charts, for the same values.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct LegacyDifferences {
     /// The fields that `global` values have overridden, by JSON pointer, each with its value before
     /// the override.
@@ -103,7 +99,6 @@ pub struct LegacyDifferences {
 /// The content of the connection Secret, without the credentials.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct ConnectionSecretContent {
     /// The name of the Secret.
     pub secret: String,
@@ -146,28 +141,24 @@ impl RenderTimeInput {
     }
 
     /// The values of the same revision's `desired.json` together with those of `manifest.json`.
-    #[doc(hidden)]
     #[must_use]
     pub fn all_values(&self, desired: &DesiredRelease<Value>) -> Value {
         restore(desired.values.clone(), &json!(self.manifest))
     }
 
     /// The PVC settings of a top-level group, such as `persistence` or `brokers`.
-    #[doc(hidden)]
     #[must_use]
     pub fn claims(&self, section: &str) -> PvcFields {
         PvcFields::of(&self.manifest.values, section)
     }
 
     /// Whether two revisions agree on every field that extends the chart's values struct.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_same_values(&self, other: &Self) -> bool {
         self.manifest.values == other.manifest.values
     }
 
     /// Whether the release may keep the defaults of an older chart. True unless `manifest.json` sets `legacyDefaults` to false.
-    #[doc(hidden)]
     #[must_use]
     pub fn may_keep_legacy_defaults(&self) -> bool {
         self.manifest.legacy_defaults != Some(false)

@@ -45,9 +45,6 @@ pub enum AlertTrigger {
     },
 }
 
-/// The former name of [`AlertTrigger`].
-pub use self::AlertTrigger as Trigger;
-
 impl AlertTrigger {
     /// The Prometheus expression, with placeholders.
     #[must_use]
@@ -118,9 +115,6 @@ pub struct DashboardStat {
     pub query: &'static str,
 }
 
-/// The former name of [`DashboardStat`].
-pub use self::DashboardStat as Stat;
-
 /// A time series panel.
 #[derive(Clone, Copy, Debug)]
 pub struct Panel {
@@ -157,9 +151,6 @@ pub struct MonitoringCatalog {
     /// The dashboard rows, each with its title.
     pub rows: &'static [(&'static str, &'static [Panel])],
 }
-
-/// The former name of [`MonitoringCatalog`].
-pub use self::MonitoringCatalog as Catalog;
 
 impl MonitoringCatalog {
     /// The names of all alerts.

@@ -9,16 +9,12 @@ pub const FROM_PERCENT: u64 = 50;
 
 /// The time ranges for forecasting a product's volume usage.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct VolumeForecastWindows {
     /// The length in hours of the windows whose usage is compared. The product frees disk space at least once in each window.
     pub window_hours: u64,
     /// How far ahead a full volume is reported.
     pub horizon_hours: u64,
 }
-
-/// The former name of [`VolumeForecastWindows`].
-pub use self::VolumeForecastWindows as Forecast;
 
 impl VolumeForecastWindows {
     /// The Prometheus query for the seconds until a volume is too full for writes, if that is within `horizon_hours`. The chart fills in

@@ -33,9 +33,6 @@ pub enum AlertRuleFormat {
     ConfigMap,
 }
 
-/// The former name of [`AlertRuleFormat`].
-pub use self::AlertRuleFormat as Format;
-
 /// Prometheus alert rules.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]

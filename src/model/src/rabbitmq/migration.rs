@@ -15,7 +15,6 @@ pub(super) const AMQP_URL_PATTERN: &str =
 /// A migration into this release.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 #[allow(clippy::struct_excessive_bools, reason = "independent chart values")]
 pub struct Migration {
     /// Copy the source's users, queues and other definitions, once. Requires the plugin `rabbitmq_shovel_management`.

@@ -34,9 +34,6 @@ pub struct QueuePlacement {
     pub rebalance: bool,
 }
 
-/// The former name of [`QueuePlacement`].
-pub use self::QueuePlacement as Queues;
-
 /// Scale-in safeguards.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -57,6 +54,3 @@ pub struct ForcedRecovery {
     #[schemars(extend("x-title-zh" = "确认文本", "x-help-zh" = "用于确认强制恢复的一次性文本，从被拒绝的升级输出中复制。幸存节点未收到的消息将丢失。", "x-level" = "expert", "x-mutability" = "online"))]
     pub confirmation: String,
 }
-
-/// The former name of [`ForcedRecovery`].
-pub use self::ForcedRecovery as Recovery;

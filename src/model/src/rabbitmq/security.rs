@@ -77,9 +77,6 @@ pub struct ErlangCookie {
     pub allow_rotation: bool,
 }
 
-/// The former name of [`ErlangCookie`].
-pub use self::ErlangCookie as Cookie;
-
 impl Default for ErlangCookie {
     fn default() -> Self {
         Self {

@@ -79,7 +79,6 @@ pub struct Tuning {
 /// A `rabbitmq.conf` setting whose value is in a Secret.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct SecretSetting {
     /// The `rabbitmq.conf` key, such as `auth_ldap.dn_lookup_bind.password`.
     #[schemars(title = "Setting", regex(pattern = KEY_PATTERN))]
@@ -101,7 +100,6 @@ pub(super) const PATH_PREFIX_PATTERN: &str = "^(/[A-Za-z0-9_-][A-Za-z0-9_.-]*)*/
 /// The management UI and HTTP API.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Management {
     /// URL path under which the management UI and HTTP API are served, such as `/rabbitmq`. It is also the path of the Ingress.
     #[schemars(title = "Path prefix", regex(pattern = PATH_PREFIX_PATTERN), length(max = 255))]

@@ -229,9 +229,6 @@ pub enum PolicyTarget {
     Streams,
 }
 
-/// The former name of [`PolicyTarget`].
-pub use self::PolicyTarget as ApplyTo;
-
 impl PolicyTarget {
     /// The name that the values and RabbitMQ use.
     #[must_use]
@@ -651,7 +648,6 @@ impl FederationUpstream {
 /// The routing keys that a user may use on a topic exchange.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct TopicPermission {
     /// Name of a declared user.
     #[schemars(title = "User", regex(pattern = ENTITY_PATTERN), length(max = 255))]
@@ -681,7 +677,6 @@ pub struct TopicPermission {
 /// A shovel. It acknowledges a message after the destination has confirmed it.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Shovel {
     /// Name of the shovel.
     #[schemars(title = "Name", regex(pattern = ENTITY_PATTERN), length(max = 255))]
@@ -754,7 +749,6 @@ impl Shovel {
 /// A definitions file in a Secret or a ConfigMap.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct DefinitionsFile {
     /// Secret that holds the file. Use a Secret if the file has users or URIs.
     #[schemars(title = "Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
@@ -791,7 +785,6 @@ impl Default for DefinitionsFile {
 /// Fields of `topology` in the RabbitMQ chart.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct TopologyFields {
     /// Allow a new default queue type in a virtual host that has queues of the old one. Their clients must set `x-queue-type`.
     #[schemars(title = "Allow a new default queue type")]

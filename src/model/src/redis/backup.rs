@@ -26,9 +26,6 @@ pub struct RestoreDrill {
     pub schedule: String,
 }
 
-/// The former name of [`RestoreDrill`].
-pub use self::RestoreDrill as Drill;
-
 impl Default for RestoreDrill {
     fn default() -> Self {
         Self {

@@ -58,7 +58,6 @@ pub const ANNOUNCED: &str = "announced";
 
 /// The parsed content of the ConfigMap `FULLNAME-standby`.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct StandbyRecord {
     /// The last replication status from the process that feeds the standby's servers.
     pub status: Option<StandbyStatus>,
@@ -78,9 +77,6 @@ pub struct StandbyRecord {
     /// Describes the last promotion, with the time of its data.
     pub promoted: Option<String>,
 }
-
-/// The former name of [`StandbyRecord`].
-pub use self::StandbyRecord as Record;
 
 impl StandbyRecord {
     /// Reads the data of the ConfigMap.
@@ -105,7 +101,6 @@ impl StandbyRecord {
 /// The standby's replication status, written periodically by the process that feeds its servers.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct StandbyStatus {
     /// A digest of the Helm values that the reporting process runs with.
     pub configuration: String,
@@ -133,9 +128,6 @@ pub struct StandbyStatus {
     pub stop: Option<StopResponse>,
 }
 
-/// The former name of [`StandbyStatus`].
-pub use self::StandbyStatus as Status;
-
 impl StandbyStatus {
     /// The age in microseconds after which a status is stale. It is rewritten at least three times
     /// within this period.
@@ -151,7 +143,6 @@ impl StandbyStatus {
 
 /// The class of a [`StandbyProblem`], which determines the action that it needs.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
-#[non_exhaustive]
 pub enum ProblemCause {
     /// The values or a Secret must be corrected.
     Misconfigured,
@@ -162,12 +153,8 @@ pub enum ProblemCause {
     Interrupted,
 }
 
-/// The former name of [`ProblemCause`].
-pub use self::ProblemCause as Cause;
-
 /// Why a standby is not a current copy, or cannot be promoted.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct StandbyProblem {
     /// The category, which determines the action needed.
     pub cause: ProblemCause,
@@ -182,9 +169,6 @@ pub struct StandbyProblem {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub chain: String,
 }
-
-/// The former name of [`StandbyProblem`].
-pub use self::StandbyProblem as Trouble;
 
 impl StandbyProblem {
     /// Creates a problem report with an empty `chain`.
@@ -208,7 +192,6 @@ impl StandbyProblem {
 /// The request that begins a promotion.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct StopRequest {
     /// The ID of this promotion attempt.
     pub id: u64,
@@ -218,13 +201,9 @@ pub struct StopRequest {
     pub time: String,
 }
 
-/// The former name of [`StopRequest`].
-pub use self::StopRequest as Stop;
-
 /// The response to a [`StopRequest`], from the process that feeds the standby's servers.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct StopResponse {
     /// The ID of the request.
     pub id: u64,
@@ -243,13 +222,9 @@ pub struct StopResponse {
     pub is_complete: bool,
 }
 
-/// The former name of [`StopResponse`].
-pub use self::StopResponse as Stopped;
-
 /// One complete copy of the data.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct SiteDataset {
     /// Identifies the demotion or the promotion.
     pub id: u64,
@@ -266,13 +241,9 @@ pub struct SiteDataset {
     pub holders: Vec<ShardServer>,
 }
 
-/// The former name of [`SiteDataset`].
-pub use self::SiteDataset as Dataset;
-
 /// The server that has one shard of a [`SiteDataset`].
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct ShardServer {
     /// The name of the server's pod.
     pub pod: String,
@@ -284,14 +255,10 @@ pub struct ShardServer {
     pub offset: u64,
 }
 
-/// The former name of [`ShardServer`].
-pub use self::ShardServer as Holder;
-
 /// The origin of a standby server's data, as encoded in its replication ID: the continuous backup,
 /// the log (chain) within it, and the shard. Redis stores the ID with its data, so it also
 /// identifies the content of a volume.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct DataOrigin {
     /// The ID of the chain, an unbroken log within the continuous backup. IDs sort by time.
     pub chain: String,
@@ -301,9 +268,6 @@ pub struct DataOrigin {
     pub shards: usize,
     source: u32,
 }
-
-/// The former name of [`DataOrigin`].
-pub use self::DataOrigin as Stream;
 
 impl DataOrigin {
     const MAGIC: &str = "fee0";

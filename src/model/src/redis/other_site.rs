@@ -17,7 +17,6 @@ pub const CHECK_SOURCE: &str = "replication.source must equal the other site's b
 /// the other site to read.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct SiteStatus {
     /// Whether a promotion has begun since the site last became a standby.
     pub is_promoted: bool,
@@ -26,9 +25,6 @@ pub struct SiteStatus {
     /// When this status was written, in Unix microseconds.
     pub updated: i64,
 }
-
-/// The former name of [`SiteStatus`].
-pub use self::SiteStatus as Presence;
 
 impl SiteStatus {
     /// How often a standby writes this status, in microseconds.
@@ -68,7 +64,6 @@ impl SiteStatus {
 
 /// How much of the other site's continuous backup the servers of a standby replay.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum ReplayCoverage {
     /// The servers follow the other site's newest backup log, which has every write from before
     /// that site's demotion.
@@ -79,9 +74,6 @@ pub enum ReplayCoverage {
     /// primary.
     Nothing,
 }
-
-/// The former name of [`ReplayCoverage`].
-pub use self::ReplayCoverage as Following;
 
 /// Checks that the other site accepts no writes, and has accepted no writes that this site lacks.
 ///

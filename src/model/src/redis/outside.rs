@@ -39,9 +39,6 @@ pub struct ExternalAccess {
     pub annotations: BTreeMap<String, String>,
 }
 
-/// The former name of [`ExternalAccess`].
-pub use self::ExternalAccess as Outside;
-
 impl Default for ExternalAccess {
     fn default() -> Self {
         Self {

@@ -64,9 +64,6 @@ pub enum FsyncPolicy {
     Never,
 }
 
-/// The former name of [`FsyncPolicy`].
-pub use self::FsyncPolicy as Flush;
-
 impl FsyncPolicy {
     /// The corresponding value of the `appendfsync` directive.
     #[must_use]

@@ -170,9 +170,6 @@ pub enum EvictionPolicy {
     VolatileTtl,
 }
 
-/// The former name of [`EvictionPolicy`].
-pub use self::EvictionPolicy as Eviction;
-
 /// The share of the memory limit that data may use, and the eviction policy.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]

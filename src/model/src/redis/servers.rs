@@ -44,9 +44,6 @@ pub struct SharedFieldGroups<'a> {
     pub hook: &'a HookJobSettings,
 }
 
-/// The former name of [`SharedFieldGroups`].
-pub use self::SharedFieldGroups as Groups;
-
 /// Implemented by the values of each chart that runs Redis or Valkey servers.
 pub trait ServerValues: 'static {
     /// Borrows the field groups that all Redis charts share.
@@ -104,9 +101,6 @@ pub trait ServerValues: 'static {
         online(&self.groups(), self.data_megabytes())
     }
 }
-
-/// The former name of [`ServerValues`].
-pub use self::ServerValues as Servers;
 
 impl Tuning {
     /// The runtime directives that depend only on `tuning` fields. Directives that some versions lack are omitted.

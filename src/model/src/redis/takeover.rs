@@ -10,7 +10,6 @@ use crate::rules::prelude::*;
 /// The credentials of a server that midships does not manage.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct SourceAuthentication {
     /// Secret in this namespace with the source's password. Leave empty if the source has no password.
     #[schemars(title = "Password Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
@@ -45,7 +44,6 @@ impl Default for SourceAuthentication {
 
 /// How the promotion of a takeover treats writes to the source.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-#[non_exhaustive]
 pub enum SourceWritePolicy {
     /// Leave the source unchanged, and refuse the promotion.
     #[default]
@@ -59,13 +57,9 @@ pub enum SourceWritePolicy {
     AlreadyStopped,
 }
 
-/// The former name of [`SourceWritePolicy`].
-pub use self::SourceWritePolicy as SourceWrites;
-
 /// A migration from another chart or an operator.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct TakeoverSettings {
     /// Treat `replication.primaryHost` as a master that midships does not manage. Install with the role Standby, then change the role to
     /// Primary to cut over.
@@ -83,9 +77,6 @@ pub struct TakeoverSettings {
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "源端身份验证", "x-help-zh" = "源端的密码，可与本 Release 的密码不同。"))]
     pub authentication: SourceAuthentication,
 }
-
-/// The former name of [`TakeoverSettings`].
-pub use self::TakeoverSettings as Takeover;
 
 impl TakeoverSettings {
     /// The settings, if a takeover is enabled.

@@ -62,9 +62,6 @@ pub struct ClusterExternalAccess {
     pub annotations: BTreeMap<String, String>,
 }
 
-/// The former name of [`ClusterExternalAccess`].
-pub use self::ClusterExternalAccess as Outside;
-
 impl Default for ClusterExternalAccess {
     fn default() -> Self {
         Self {

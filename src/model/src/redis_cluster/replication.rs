@@ -27,7 +27,6 @@ pub(super) struct ReplicationTopLevelField {
 /// Fields of `replication` in `redis-cluster`.
 #[derive(Clone, Debug, Deserialize, JsonSchema, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct ClusterReplication {
     /// Role of this release. To switch over, first make the primary a standby, then make the standby a primary. A primary needs
     /// `backup.continuous`.

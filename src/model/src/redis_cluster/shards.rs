@@ -79,7 +79,6 @@ impl Shards {
 /// Fields of `shards` in `redis-cluster`.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct ClientRedirectFields {
     /// Redirect clients to a Service name for each server, which survives a restart, instead of the pod IP. Recommended if all clients
     /// resolve cluster DNS names. It has no effect before version 7.0, or with TLS, load balancers or `NodePort` Services.
@@ -92,6 +91,3 @@ pub struct ClientRedirectFields {
     #[schemars(extend("x-title-zh" = "存在搜索索引时仍迁移槽", "x-help-zh" = "即使存在搜索索引也迁移槽。新分片在重新创建索引之前没有索引；Redis 8.4 之前，迁移后的搜索结果会重复。关闭时，此类变更会被拒绝。", "x-level" = "expert", "x-mutability" = "online", "x-since" = "0.8.0"))]
     pub allow_search_indexes: bool,
 }
-
-/// The former name of [`ClientRedirectFields`].
-pub use self::ClientRedirectFields as Redirects;

@@ -10,7 +10,6 @@ use crate::redis::{PORT, patterns};
 /// A running Redis or Valkey deployment to copy.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct LiveSource {
     /// Copy from running servers instead of a backup. They are not changed.
     #[schemars(title = "Copy from running servers")]

@@ -37,9 +37,6 @@ pub enum OverwritePolicy {
     Everything,
 }
 
-/// The former name of [`OverwritePolicy`].
-pub use self::OverwritePolicy as Overwrite;
-
 /// The target's password.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]

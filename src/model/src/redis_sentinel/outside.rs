@@ -52,9 +52,6 @@ pub struct SentinelExternalAccess {
     pub annotations: BTreeMap<String, String>,
 }
 
-/// The former name of [`SentinelExternalAccess`].
-pub use self::SentinelExternalAccess as Outside;
-
 impl Default for SentinelExternalAccess {
     fn default() -> Self {
         Self {

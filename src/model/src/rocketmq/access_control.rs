@@ -73,7 +73,6 @@ const RESOURCE_PATTERN: &str = r"^([A-Za-z0-9_%|-]+\*?|\*)$";
 /// Fields of `accessControl`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct DeclaredUsers {
     /// Application users and their permissions, on every broker. Removing an entry deletes the user. Requires RocketMQ 5.3.3 or later.
     #[schemars(title = "Users", length(max = 64))]
@@ -84,7 +83,6 @@ pub struct DeclaredUsers {
 /// An application user.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct DeclaredUser {
     /// The user name, which clients use as their access key.
     #[schemars(regex(pattern = r"^[A-Za-z0-9][A-Za-z0-9._-]*$"), length(max = 64))]

@@ -23,9 +23,6 @@ pub enum AdvertisedHostSource {
     Host,
 }
 
-/// The former name of [`AdvertisedHostSource`].
-pub use self::AdvertisedHostSource as Advertise;
-
 const MODE: Text = text("outside.advertise");
 const IS_BALANCED: Bool = MODE.is("LoadBalancer");
 

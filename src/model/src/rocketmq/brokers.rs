@@ -211,7 +211,6 @@ impl Brokers {
 /// Fields of `brokers`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct BrokerFields {
     /// Numbers of the groups whose messages `discardUnreadMessages` gives up after the loss of a volume. Required if several groups
     /// cannot be restored. It does not affect a scale-in.
@@ -226,7 +225,6 @@ pub struct BrokerFields {
 
 /// How the `StatefulSet`, the Service and the PVC of a broker are named.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-#[non_exhaustive]
 pub enum BrokerNamingScheme {
     /// By number with controllers, and by role without them.
     #[default]

@@ -28,9 +28,6 @@ pub enum ConsensusImplementation {
     JRaft,
 }
 
-/// The former name of [`ConsensusImplementation`].
-pub use self::ConsensusImplementation as Consensus;
-
 /// The controllers, which elect the master of each broker group.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]

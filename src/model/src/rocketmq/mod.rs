@@ -32,14 +32,6 @@ pub mod version;
 mod zone_rules;
 
 pub use self::address::NameServerAddress;
-/// The former name of [`NameServerAddress`].
-pub use self::address::NameServerAddress as Address;
-/// The former name of [`OrderedTopicPolicy`].
-pub use self::brokers::OrderedTopicPolicy as OrderedTopics;
-/// The former name of [`RetainedPvcPolicy`].
-pub use self::brokers::RetainedPvcPolicy as KeptVolumes;
-/// The former name of [`SyncMode`].
-pub use self::brokers::SyncMode as Timing;
 pub use self::brokers::{Brokers, OrderedTopicPolicy, RetainedPvcPolicy, SyncMode};
 pub use self::constants::{
     APP_VERSION, BROKER_FAST_PORT, BROKER_MEMORY_BESIDE_HEAP, BROKER_PORT, BROKER_REPLICATION_PORT,
@@ -50,11 +42,7 @@ pub use self::constants::{
     PROXY_LEAVE_SECONDS, PROXY_MEMORY_BESIDE_HEAP, PROXY_REMOTING_PORT, PROXY_STOP_SECONDS,
     RESTART_SECONDS, SHUTDOWN_SECONDS,
 };
-/// The former name of [`NameServerReleaseRef`].
-pub use self::name_servers::NameServerReleaseRef as OtherRelease;
 pub use self::name_servers::{NameServerReleaseRef, NameServerSource, NameServers};
 pub use self::outside::ExternalAccess;
-/// The former name of [`ExternalAccess`].
-pub use self::outside::ExternalAccess as Outside;
 pub use self::proxy::{Proxy, ProxyService};
 pub use self::values::{Desired, Metrics, Values, description};

@@ -105,7 +105,6 @@ pub struct NameServers {
 /// Fields of `nameServers` in the RocketMQ chart.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct ExtraNameServers {
     /// Other name servers, as `host:port`, with which the brokers also register, such as those of a cluster that you are moving from.
     #[schemars(title = "Extra addresses", length(max = 32), extend("uniqueItems" = true))]

@@ -14,9 +14,6 @@ pub enum BrokerRole {
     Elected(u32),
 }
 
-/// The former name of [`BrokerRole`].
-pub use self::BrokerRole as Role;
-
 impl BrokerRole {
     /// The role of the broker with this zero-based number in its group.
     #[must_use]
@@ -48,9 +45,6 @@ pub struct ReleaseObjectNames {
     /// The domain of the cluster's DNS names.
     pub cluster_domain: String,
 }
-
-/// The former name of [`ReleaseObjectNames`].
-pub use self::ReleaseObjectNames as Names;
 
 /// The prefix of a release's object names: the release name if it contains `rocketmq`, otherwise `RELEASE-rocketmq`.
 #[must_use]

@@ -74,9 +74,6 @@ pub struct TransferEndpoint {
     pub groups: Vec<String>,
 }
 
-/// The former name of [`TransferEndpoint`].
-pub use self::TransferEndpoint as Side;
-
 /// The name servers that list the brokers of both the source and the target.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -99,9 +96,6 @@ pub enum TransferAction {
     TakeBack,
 }
 
-/// The former name of [`TransferAction`].
-pub use self::TransferAction as Action;
-
 /// How the topic on the source is treated after the transfer.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum SourceTopicPolicy {
@@ -113,9 +107,6 @@ pub enum SourceTopicPolicy {
     KeepReadOnly,
 }
 
-/// The former name of [`SourceTopicPolicy`].
-pub use self::SourceTopicPolicy as Afterwards;
-
 /// How a transfer treats an ordered topic.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum OrderedTopicPolicy {
@@ -126,9 +117,6 @@ pub enum OrderedTopicPolicy {
     #[schemars(extend("x-help-zh" = "迁移；前后发送的同一键的消息会暂时位于两处"))]
     Move,
 }
-
-/// The former name of [`OrderedTopicPolicy`].
-pub use self::OrderedTopicPolicy as Ordered;
 
 /// How a transfer treats delayed or transactional messages that have not been delivered.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -144,9 +132,6 @@ pub enum PendingMessagePolicy {
     Discard,
 }
 
-/// The former name of [`PendingMessagePolicy`].
-pub use self::PendingMessagePolicy as Pending;
-
 /// How a transfer treats the retry messages of a consumer group that leaves the source.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum RetryMessagePolicy {
@@ -157,9 +142,6 @@ pub enum RetryMessagePolicy {
     #[schemars(extend("x-help-zh" = "随消费组丢弃"))]
     Discard,
 }
-
-/// The former name of [`RetryMessagePolicy`].
-pub use self::RetryMessagePolicy as Retried;
 
 /// How a transfer treats the dead letters of a consumer group that leaves the source.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -175,9 +157,6 @@ pub enum DeadLetterPolicy {
     Discard,
 }
 
-/// The former name of [`DeadLetterPolicy`].
-pub use self::DeadLetterPolicy as DeadLetters;
-
 /// How a transfer treats broadcasting consumer groups.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum BroadcastConsumerPolicy {
@@ -189,9 +168,6 @@ pub enum BroadcastConsumerPolicy {
     Ignore,
 }
 
-/// The former name of [`BroadcastConsumerPolicy`].
-pub use self::BroadcastConsumerPolicy as Broadcasting;
-
 /// How a transfer treats consumer groups that use POP consumption.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum PopConsumerPolicy {
@@ -202,9 +178,6 @@ pub enum PopConsumerPolicy {
     #[schemars(extend("x-help-zh" = "有成员在线时不开始迁移"))]
     Refuse,
 }
-
-/// The former name of [`PopConsumerPolicy`].
-pub use self::PopConsumerPolicy as Popping;
 
 /// The policies for messages that brokers store outside the topic, such as delayed messages and
 /// dead letters.
@@ -229,9 +202,6 @@ pub struct MessagePolicies {
     pub dead_letters: DeadLetterPolicy,
 }
 
-/// The former name of [`MessagePolicies`].
-pub use self::MessagePolicies as Messages;
-
 /// The policies for broadcasting and POP consumer groups.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -245,9 +215,6 @@ pub struct ConsumerPolicies {
     #[schemars(extend("x-title-zh" = "POP 消费组", "x-help-zh" = "如何处理 POP 模式的消费组。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
     pub pop: PopConsumerPolicy,
 }
-
-/// The former name of [`ConsumerPolicies`].
-pub use self::ConsumerPolicies as Consumers;
 
 /// The credentials with which the transfer authenticates to the brokers.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]

@@ -11,7 +11,7 @@ use midships_backup::continuous::{BaseBackup, now};
 use midships_backup::metadata::{self, MetadataExport, MetadataFile};
 use midships_backup::waiting::{locked, poll};
 use midships_engine::step::Problem;
-use midships_engine::task::{Control, TaskOptions};
+use midships_engine::task::{TaskHandle, TaskOptions};
 
 use super::format::{
     BaseBackupDocument, BaseBackupGroupState, FORMAT, MasterSample, PRODUCT, QueueEndsByTopic,
@@ -101,7 +101,7 @@ pub(super) fn run(session: &RecorderSession) {
 
 /// Creates a base backup. Returns its ID, the earliest time that it can restore, and its document.
 fn create_base(
-    control: &Control,
+    control: &TaskHandle,
     session: &RecorderSession,
 ) -> Result<(String, i64, BaseBackupDocument)> {
     let (mut origin, first_segment) = list_groups(session).ok_or_else(scaling_problem)?;
@@ -140,7 +140,7 @@ fn create_base(
 /// Waits until the recording has every message that the base backup refers to. After a failover,
 /// messages that the old master had when it was sampled may never arrive.
 fn await_logs(
-    control: &Control,
+    control: &TaskHandle,
     session: &RecorderSession,
     origin: &BaseBackupDocument,
 ) -> Result<()> {

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use midships_backup::continuous::ReplicationFrame;
-use midships_backup::continuous::recorder::State;
+use midships_backup::continuous::recorder::QueueState;
 use midships_client_rocketmq::ProductVersion;
 use serde::{Deserialize, Serialize};
 
@@ -113,7 +113,7 @@ impl MasterSample {
     }
 
     /// Appends the sample to the recording, and returns the timestamp of its last frame.
-    pub fn push(&self, state: &mut State, group: usize) -> Option<i64> {
+    pub fn push(&self, state: &mut QueueState, group: usize) -> Option<i64> {
         let bytes = serde_json::to_vec(self).ok()?;
         let (mut left, mut time) = (bytes.len(), None);
         // A sample in which only the progress of timer messages has changed counts as idle, because
@@ -124,9 +124,9 @@ impl MasterSample {
             && self.coverage.is_unknown()
             && self.tables.0.keys().all(|name| name == TIMERS);
         let push = if is_idle {
-            State::push_keepalive
+            QueueState::push_keepalive
         } else {
-            State::push
+            QueueState::push
         };
         for piece in bytes.chunks(ReplicationFrame::MAX_BYTES) {
             left -= piece.len();

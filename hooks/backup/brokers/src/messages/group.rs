@@ -41,7 +41,6 @@ type RestoredQueues = BTreeMap<String, BTreeMap<u32, RestoredQueue>>;
 
 /// The planned contents of one broker group's store after a restore.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct BrokerGroupRestorePlan {
     /// The range of commit log offsets to restore.
     pub log: Range<u64>,

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use midships_backup::Result;
 use midships_backup::continuous::ReplicationFrame;
-use midships_client_rocketmq::commit_log::{CommitLogRecord, Splitter};
+use midships_client_rocketmq::commit_log::{CommitLogRecord, RecordSplitter};
 use midships_client_rocketmq::system::is_system_topic;
 
 use super::group::BrokerGroupRestorePlan;
@@ -32,7 +32,6 @@ struct LogFileTimes {
 /// Counts how many of a broker group's recorded messages were restored, deleted or expired.
 /// Messages of system topics are not counted.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct MessageCounts {
     /// The number of messages that consumers can read.
     pub restored: u64,
@@ -84,7 +83,7 @@ fn duration_between(from: i64, to: i64) -> Duration {
 /// Rewrites one broker group's recorded commit log for the restored store.
 pub(super) struct CommitLogRewriter<'a> {
     group: &'a BrokerGroupRestorePlan,
-    log: Splitter,
+    log: RecordSplitter,
     pending_timers: u64,
     ledger: MessageCounts,
 }
@@ -94,7 +93,7 @@ impl<'a> CommitLogRewriter<'a> {
     pub fn new(group: &'a BrokerGroupRestorePlan, time: i64) -> Self {
         Self {
             group,
-            log: Splitter::new(group.log.start),
+            log: RecordSplitter::new(group.log.start),
             pending_timers: 0,
             ledger: MessageCounts {
                 expired: group.expired,

@@ -12,7 +12,7 @@ use midships_backup::metadata;
 use midships_backup::source::RestoreSource;
 use midships_backup::store::Store;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use serde::{Deserialize, Serialize};
 
 use super::format::{BaseBackupDocument, FORMAT, MasterSample, PRODUCT, SAMPLE, SKEW};
@@ -40,7 +40,6 @@ pub struct RestoreTime {
 impl RestoreTime {
     /// Identifies the time in the name of a staging directory. It must not change, or a restore that
     /// an older version began would leave its directory behind.
-    #[doc(hidden)]
     #[must_use]
     pub fn staging_key(self) -> String {
         format!(
@@ -79,7 +78,7 @@ impl ContinuousBackup {
     /// upload the messages up to `time`. Omits the empty restore windows of the installation
     /// `target`, because they only show the new release waiting for this restore.
     pub fn read(
-        control: &Control,
+        control: &TaskHandle,
         release: Store,
         identities: DecryptionKeys,
         time: i64,
@@ -133,12 +132,12 @@ impl ContinuousBackup {
 
     /// Returns the end of the newest restore window. Fails if the brokers had lost their messages
     /// before that window.
-    pub fn latest(&self, control: &Control) -> Result<RestoreTime> {
+    pub fn latest(&self, control: &TaskHandle) -> Result<RestoreTime> {
         self.end(self.timeline.end_of_latest(control, &self.release)?)
     }
 
     /// Returns the end of the restore window `id`, or of the newest window if `id` is `None`.
-    pub fn end_of(&self, control: &Control, id: Option<&str>) -> Result<RestoreTime> {
+    pub fn end_of(&self, control: &TaskHandle, id: Option<&str>) -> Result<RestoreTime> {
         match id.or_else(|| Some(self.timeline.windows().next_back()?.0.id.as_str())) {
             Some(id) => self.end(self.timeline.end_of(&self.release, id)?),
             None => self.latest(control),
@@ -163,7 +162,7 @@ impl ContinuousBackup {
 
     fn origin(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         point: RestoreTime,
     ) -> Result<(&LogChain, &BaseBackup, BaseBackupDocument)> {
         let (chain, base) = self.timeline.origin(&self.release, point.time)?;
@@ -190,12 +189,16 @@ impl ContinuousBackup {
     }
 
     /// Returns the metadata document with the users, ACLs and name server values as of `point`.
-    pub fn accounts(&self, control: &Control, point: RestoreTime) -> Result<Option<String>> {
+    pub fn accounts(&self, control: &TaskHandle, point: RestoreTime) -> Result<Option<String>> {
         Ok(self.origin(control, point)?.2.accounts)
     }
 
     /// Reads and verifies the recording up to `point`, and plans the restore.
-    pub fn verify(&self, control: &Control, point: RestoreTime) -> Result<MessageRestorePlan<'_>> {
+    pub fn verify(
+        &self,
+        control: &TaskHandle,
+        point: RestoreTime,
+    ) -> Result<MessageRestorePlan<'_>> {
         let (chain, base, origin) = self.origin(control, point)?;
         let late = chain.late_period(point.time);
         if let Some((from, _)) = late {
@@ -332,7 +335,7 @@ impl MessageRestorePlan<'_> {
     /// When the store or `write` fails.
     pub fn copy_logs(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         write: &mut dyn FnMut(usize, &[u8]) -> Result<()>,
     ) -> Result<u64> {
         Ok(self
@@ -350,7 +353,7 @@ impl MessageRestorePlan<'_> {
     /// expired.
     pub fn copy(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         write: &mut dyn FnMut(usize, &[u8]) -> Result<()>,
     ) -> Result<Vec<MessageCounts>> {
         let copy = |group| CommitLogRewriter::new(group, self.point.time / 1_000);

@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use midships_backup::Result;
 use midships_backup::continuous::recorder::{
-    FullCopyBackoff, Host, LogChainWriter, StatusReporter,
+    FullCopyBackoff, LogChainWriter, RecorderHost, StatusReporter,
 };
 use midships_backup::continuous::{RecordingMetadata, now};
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use super::bases;
 use super::session::RecorderSession;
@@ -20,7 +20,7 @@ const RETRY: Duration = Duration::from_secs(1);
 
 /// Records until `host` requests a stop. Every failure is reported in the recorder's status and
 /// retried.
-pub fn record(control: &Control, host: impl Host, site: &dyn BrokerDiscovery) {
+pub fn record(control: &TaskHandle, host: impl RecorderHost, site: &dyn BrokerDiscovery) {
     let reporter = StatusReporter::new(host);
     let (mut may_resume, mut pacing) = (true, FullCopyBackoff::new(reporter.settings().tick));
     while !reporter.is_stopping() {

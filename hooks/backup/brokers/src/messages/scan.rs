@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use midships_backup::Result;
 use midships_backup::continuous::ReplicationFrame;
-use midships_client_rocketmq::commit_log::{CommitLogRecord, Splitter};
+use midships_client_rocketmq::commit_log::{CommitLogRecord, RecordSplitter};
 use midships_client_rocketmq::system::is_system_topic;
 use midships_engine::step::Problem;
 
@@ -33,7 +33,7 @@ pub(super) fn damaged(why: impl std::fmt::Display) -> Problem {
 
 /// Appends a frame's bytes to `log`, skipping those that `log` already has. Frames overlap when the
 /// recorder has copied a commit log again.
-pub(super) fn extend(log: &mut Splitter, frame: &ReplicationFrame) -> Result<()> {
+pub(super) fn extend(log: &mut RecordSplitter, frame: &ReplicationFrame) -> Result<()> {
     let known = log.end().checked_sub(frame.offset).ok_or_else(|| {
         damaged(format!(
             "a commit log lacks the bytes at offset {}",
@@ -72,7 +72,7 @@ pub(super) struct BrokerGroupScan {
     /// The commit log's end offset when the base backup's tables were read.
     pub base_end: u64,
     has_reviewed_base: bool,
-    log: Option<Splitter>,
+    log: Option<RecordSplitter>,
     waiting: VecDeque<MasterSample>,
 }
 
@@ -81,7 +81,7 @@ impl BrokerGroupScan {
         Self {
             end: origin.start,
             base_end: origin.sample.end,
-            log: Some(Splitter::new(origin.start)),
+            log: Some(RecordSplitter::new(origin.start)),
             origin,
             ..Self::default()
         }
@@ -106,7 +106,7 @@ impl BrokerGroupScan {
         }
         let mut log = self.log.take().unwrap_or_else(|| {
             (self.origin.start, self.end) = (frame.offset, frame.offset);
-            Splitter::new(frame.offset)
+            RecordSplitter::new(frame.offset)
         });
         extend(&mut log, frame)?;
         while let Some((bytes, record)) = log.take(u64::MAX).map_err(damaged)? {

@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use midships_backup::Result;
-use midships_backup::continuous::recorder::{LogChainWriter, MAX_TEST_BYTES, RESTORED, State};
+use midships_backup::continuous::recorder::{LogChainWriter, MAX_TEST_BYTES, QueueState, RESTORED};
 use midships_backup::continuous::{LogIndex, StreamPosition, now};
 use midships_backup::waiting::{locked, poll};
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use super::anchor::MessageFingerprint;
 use super::format::{MasterSample, QueueEndsByTopic, SKEW, TopicDeletionCheck};
@@ -64,7 +64,7 @@ pub(super) struct RecorderSession<'a> {
 
 /// Makes the recorder copy a broker group's commit log again from its start. Restores from later
 /// base backups ignore the bytes recorded for the group so far.
-fn restart_log_copy(state: &mut State, group: usize) {
+fn restart_log_copy(state: &mut QueueState, group: usize) {
     state.head.last_frame = now().max(state.head.last_frame);
     let mut log = LogIndex::default();
     log.since = state.head.last_frame;
@@ -76,7 +76,7 @@ impl RecorderSession<'_> {
     /// `start` spawns the log reader of a new broker group.
     pub fn confirm(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         start: &mut dyn FnMut(Arc<GroupRecordingState>),
     ) -> Result<bool> {
         let (time, brokers) = (now(), self.site.brokers()?);

@@ -42,7 +42,6 @@ pub trait BrokerDiscovery: Sync {
 
 /// The addresses of a release's brokers, and a client to query them.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct BrokerEndpoints {
     /// A client with the brokers' credentials and TLS settings.
     pub client: Client,
@@ -52,7 +51,6 @@ pub struct BrokerEndpoints {
 
 /// One broker of a group, with the version, settings and commit log extent that it reported.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct BrokerStatus {
     /// The `HOST:PORT` at which the broker was queried.
     pub address: String,

@@ -7,10 +7,10 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use midships_backup::continuous::ReplicationFrame;
-use midships_backup::continuous::recorder::{LogChainWriter, SegmentQueue, State};
+use midships_backup::continuous::recorder::{LogChainWriter, QueueState, SegmentQueue};
 use midships_backup::waiting::locked;
-use midships_client_rocketmq::commit_log::{CommitLogRecord, Splitter};
-use midships_client_rocketmq::follower::Follower;
+use midships_client_rocketmq::commit_log::{CommitLogRecord, RecordSplitter};
+use midships_client_rocketmq::follower::CommitLogFollower;
 
 use super::anchor::MessageFingerprint;
 use super::watch::DeletionWatcher;
@@ -71,7 +71,7 @@ impl CommitLogRecorder {
         }
     }
 
-    fn place(&self, state: &State) -> AppendPosition {
+    fn place(&self, state: &QueueState) -> AppendPosition {
         AppendPosition {
             since: state.head.logs()[self.group].since,
             offset: state.head.cursors[self.group].offset,
@@ -121,8 +121,9 @@ impl CommitLogRecorder {
             MessageFingerprint(state.head.cursors[self.group].id.clone()),
         );
         drop(state);
-        let mut log = Splitter::new(recorded.position().unwrap_or(place.offset));
-        let mut follower = Follower::connect(&source.address, source.has_controllers, &mut log)?;
+        let mut log = RecordSplitter::new(recorded.position().unwrap_or(place.offset));
+        let mut follower =
+            CommitLogFollower::connect(&source.address, source.has_controllers, &mut log)?;
         let (mut expected, mut batch) = (recorded.position().map(|_| recorded), Vec::new());
         while locked(&self.link).source.as_ref() == Some(source) && await_buffer_space(queue) {
             let count = follower.receive(&mut log)?;
@@ -178,7 +179,7 @@ impl CommitLogRecorder {
     /// copy of the group's log has started.
     fn append(
         &self,
-        state: &mut State,
+        state: &mut QueueState,
         place: &mut AppendPosition,
         records: &[u8],
         anchor: Option<MessageFingerprint>,

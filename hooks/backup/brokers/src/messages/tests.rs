@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use midships_backup::Result;
 use midships_backup::continuous::ReplicationFrame;
-use midships_client_rocketmq::commit_log::Splitter;
+use midships_client_rocketmq::commit_log::RecordSplitter;
 use serde_json::{Value, json};
 
 use super::format::{BaseBackupDocument, BaseBackupGroupState, MasterSample, SAMPLE};
@@ -196,7 +196,7 @@ fn restore_with_ledgers(
             .filter(|frame| frame.shard == number)
             .try_for_each(|frame| copy.add(&frame, &mut bytes))?;
         let ledger = copy.finish()?;
-        let (mut log, mut queues) = (Splitter::new(plan.log.start), Queues::new());
+        let (mut log, mut queues) = (RecordSplitter::new(plan.log.start), Queues::new());
         log.push(&bytes);
         while let Some((_, record)) = log.take(u64::MAX).unwrap() {
             if let Some(record) =

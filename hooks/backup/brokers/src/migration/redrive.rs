@@ -14,7 +14,7 @@ use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_client_rabbitmq::export::without_uris;
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use midships_model::rabbitmq::migration::Migration;
 use midships_model::rabbitmq::version::Version;
 use serde::{Deserialize, Serialize};
@@ -41,7 +41,6 @@ const AGAIN: &str =
 
 /// A planned move of dead letters from one queue to another. It is passed to the Job as its input.
 #[derive(Clone, Debug, Deserialize, Serialize)]
-#[non_exhaustive]
 pub struct DeadLetterRedrive {
     /// The virtual host of both queues.
     pub vhost: String,
@@ -56,9 +55,6 @@ pub struct DeadLetterRedrive {
     /// A unique ID that distinguishes two moves of the same queue.
     id: String,
 }
-
-/// The former name of [`DeadLetterRedrive`].
-pub use self::DeadLetterRedrive as Redrive;
 
 /// The progress that the journal keeps, so that a restarted Job can resume.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -166,7 +162,7 @@ impl DeadLetterRedrive {
     /// When the Job is cancelled, or messages stop moving.
     pub fn run(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         release: &RabbitmqDefinitionsClient,
         version: Version,
     ) -> Result<String> {
@@ -311,7 +307,7 @@ impl DeadLetterRedrive {
 
 struct RedriveRun<'a> {
     plan: &'a DeadLetterRedrive,
-    control: &'a Control,
+    control: &'a TaskHandle,
     cluster: ManagementApi,
     version: Version,
     poll: Duration,

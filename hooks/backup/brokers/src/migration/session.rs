@@ -1,7 +1,7 @@
 //! The state that all phases of one migration run share.
 
 use midships_backup::Result;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use midships_model::rabbitmq::Values;
 
 use super::cluster::ManagementApi;
@@ -11,7 +11,7 @@ use super::report::MigrationReport;
 use super::source::SourceCluster;
 
 pub(super) struct MigrationSession<'a> {
-    pub control: &'a Control,
+    pub control: &'a TaskHandle,
     pub values: &'a Values,
     pub source: SourceCluster,
     pub target: ManagementApi,

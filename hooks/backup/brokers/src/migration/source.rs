@@ -17,7 +17,6 @@ const TIMEOUT: Duration = Duration::from_mins(2);
 
 /// The directories at which the Secrets for the source cluster are mounted.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct SourceSecretMounts {
     /// The directory with the file `password`, and optionally `username`.
     pub login: PathBuf,

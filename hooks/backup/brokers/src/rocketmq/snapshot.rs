@@ -9,7 +9,7 @@ use midships_client_rocketmq::{
 use midships_engine::step::Problem;
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_operations_rocketmq::metadata;
-use midships_operations_rocketmq::order::OrderEntry;
+use midships_operations_rocketmq::order::OrderedTopicQueueList;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -128,7 +128,7 @@ impl MetadataSnapshot {
                 let queues = targets.iter().filter_map(|group| {
                     Some((group.name.clone(), group.topics.get(topic)?.write_queues))
                 });
-                *entry = OrderEntry(queues.collect()).to_string();
+                *entry = OrderedTopicQueueList(queues.collect()).to_string();
             }
         }
         key_values

@@ -120,9 +120,6 @@ pub struct DeclaredUsers {
     kept: Vec<String>,
 }
 
-/// The former name of [`DeclaredUsers`].
-pub use self::DeclaredUsers as Declaration;
-
 impl DeclaredUsers {
     /// `owner` identifies the release, and consists of letters and digits.
     #[must_use]

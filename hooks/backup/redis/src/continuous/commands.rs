@@ -3,7 +3,7 @@
 use midships_backup::Result;
 use midships_backup::codec::{DecryptionKeys, damaged};
 use midships_backup::continuous::{BaseBackup, LogChain};
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use super::parser::{Command, Parser};
 use super::point::LogPosition;
@@ -26,7 +26,7 @@ pub(super) trait CommandVisitor {
 /// Passes the commands that were recorded after a base backup to the visitor, up to the time
 /// `until`.
 pub(super) fn read(
-    control: &Control,
+    control: &TaskHandle,
     identities: &DecryptionKeys,
     (chain, base): (&LogChain, &BaseBackup),
     until: i64,

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use midships_backup::Result;
 use midships_backup::codec::damaged;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use ring::digest::{SHA256, digest};
 
 use super::parser::Parser;
@@ -27,7 +27,7 @@ fn lost(why: impl Display) -> Problem {
 
 /// The master's end of a replication link.
 pub struct ReplicaFeeder<'a, S> {
-    control: &'a Control,
+    control: &'a TaskHandle,
     link: BufReader<S>,
     parser: Parser,
     /// The replication ID and the offset that the replica has.
@@ -39,9 +39,6 @@ pub struct ReplicaFeeder<'a, S> {
     announced: String,
 }
 
-/// The former name of [`ReplicaFeeder`].
-pub use self::ReplicaFeeder as Feeder;
-
 impl<'a, S: Read + Write> ReplicaFeeder<'a, S> {
     /// Handles a replica's handshake, up to its `PSYNC`. Continue with [`ReplicaFeeder::send_base`]
     /// or [`ReplicaFeeder::resume`].
@@ -50,12 +47,12 @@ impl<'a, S: Read + Write> ReplicaFeeder<'a, S> {
     ///
     /// # Errors
     /// When the link fails, or the replica's `masterauth` is not `password`.
-    pub fn accept(control: &'a Control, link: S, password: &str) -> Result<Self> {
+    pub fn accept(control: &'a TaskHandle, link: S, password: &str) -> Result<Self> {
         Self::accept_any(control, link, &[password])
     }
 
     /// Like [`ReplicaFeeder::accept`], but accepts any of `passwords`. An empty list disables authentication.
-    pub(super) fn accept_any(control: &'a Control, link: S, passwords: &[&str]) -> Result<Self> {
+    pub(super) fn accept_any(control: &'a TaskHandle, link: S, passwords: &[&str]) -> Result<Self> {
         let mut feeder = Self {
             control,
             link: BufReader::new(link),

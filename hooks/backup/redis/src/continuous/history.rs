@@ -5,13 +5,11 @@ use std::collections::VecDeque;
 use jiff::Timestamp;
 use midships_backup::Result;
 use midships_backup::continuous::shown;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use super::ContinuousBackup;
 use super::commands::{self, CommandVisitor};
 pub use super::keys::KeyChangeKind;
-/// The former name of [`KeyChangeKind`].
-pub use super::keys::KeyChangeKind as Effect;
 use super::keys::{effect, flushes_slot};
 use super::parser::Command;
 use super::point::LogPosition;
@@ -30,7 +28,6 @@ const MAX_KEY: usize = 1 << 10;
 
 /// A command's effect on a key or a database.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct KeyChangeEvent {
     /// The command's position in the log, which gives the event its ID and time.
     pub point: LogPosition,
@@ -46,12 +43,8 @@ pub struct KeyChangeEvent {
     pub shards: Vec<usize>,
 }
 
-/// The former name of [`KeyChangeEvent`].
-pub use self::KeyChangeEvent as Event;
-
 /// The criteria of a history search.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct SearchCriteria<'a> {
     /// Events before this time are excluded.
     pub since: Option<Timestamp>,
@@ -61,9 +54,6 @@ pub struct SearchCriteria<'a> {
     keys: &'a [String],
     limit: usize,
 }
-
-/// The former name of [`SearchCriteria`].
-pub use self::SearchCriteria as Search;
 
 impl<'a> SearchCriteria<'a> {
     /// Searches for the last `limit` events, among flushes and changes to keys that match one of the patterns in `keys`.
@@ -87,7 +77,7 @@ impl ContinuousBackup {
     /// When a log is unreadable.
     pub fn history(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         search: &SearchCriteria,
     ) -> Result<Vec<KeyChangeEvent>> {
         let since = search.since.map_or(i64::MIN, Timestamp::as_microsecond);

@@ -4,7 +4,6 @@ use super::parser::Command;
 
 /// The kind of change that a command made.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum KeyChangeKind {
     /// It created or changed a key. That includes removing its last element.
     Written,

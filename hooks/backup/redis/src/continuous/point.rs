@@ -14,9 +14,6 @@ pub struct LogPosition {
     pub(super) offset: u64,
 }
 
-/// The former name of [`LogPosition`].
-pub use self::LogPosition as Point;
-
 impl LogPosition {
     pub(super) fn new(time: i64, offset: u64) -> Self {
         Self { time, offset }
@@ -54,7 +51,6 @@ impl fmt::Display for LogPosition {
 
 /// The recovery target that a user requests.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum RecoveryTarget {
     /// The end of the newest recovery window. Refused if the release had far more data earlier.
     Latest,
@@ -67,6 +63,3 @@ pub enum RecoveryTarget {
     /// Just before the last deletion or flush of a key that matches one of these patterns.
     BeforeDeletion(Vec<String>),
 }
-
-/// The former name of [`RecoveryTarget`].
-pub use self::RecoveryTarget as Moment;

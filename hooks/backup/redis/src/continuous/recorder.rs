@@ -15,18 +15,12 @@ use std::time::{Duration, Instant};
 
 use midships_backup::Result;
 use midships_backup::continuous::now;
-/// The former name of [`RecorderLimits`].
-pub use midships_backup::continuous::recorder::RecorderLimits as Settings;
-/// The former name of [`RecordingStatus`].
-pub use midships_backup::continuous::recorder::RecordingStatus as Status;
 use midships_backup::continuous::recorder::{FullCopyBackoff, LogChainWriter};
 pub use midships_backup::continuous::recorder::{RecorderLimits, RecordingStatus};
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use self::session::ReplicationSession;
 pub use self::site::RecorderEnvironment;
-/// The former name of [`RecorderEnvironment`].
-pub use self::site::RecorderEnvironment as Site;
 use self::site::RecorderStatusReporter;
 use crate::threads;
 
@@ -34,7 +28,7 @@ const RETRY: Duration = Duration::from_secs(1);
 
 /// Records until [`RecorderEnvironment::is_stopping`] returns true. Every failure is reported in
 /// the status and retried.
-pub fn run(control: &Control, site: &dyn RecorderEnvironment) {
+pub fn run(control: &TaskHandle, site: &dyn RecorderEnvironment) {
     let reporter = RecorderStatusReporter::new(site);
     let (mut may_resume, mut pacing) = (true, FullCopyBackoff::new(site.settings().tick));
     while !site.is_stopping() {
@@ -60,7 +54,7 @@ pub fn run(control: &Control, site: &dyn RecorderEnvironment) {
 /// Resumes the recording of an earlier recorder process, or starts a new one. `None` if a shutdown
 /// or a demotion interrupts the backoff.
 fn start<'a>(
-    control: &Control,
+    control: &TaskHandle,
     reporter: &'a RecorderStatusReporter,
     may_resume: bool,
     pacing: &mut FullCopyBackoff,

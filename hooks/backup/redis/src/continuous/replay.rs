@@ -20,7 +20,7 @@ use midships_backup::manifest::{BackupContents, BackupFile};
 use midships_backup::source::RestoreSource;
 use midships_backup::store::Store;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use tempfile::TempDir;
 
 use self::failures::FailedCommands;
@@ -47,21 +47,14 @@ pub struct ReplayEnvironment<'a> {
     pub release: Option<RestoreDrillTarget<'a>>,
 }
 
-// The former name of [`ReplayEnvironment`].
-pub use self::ReplayEnvironment as Workshop;
-
 /// Optional settings for a replay.
 #[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
 pub struct ReplayOptions<'a> {
     /// The socket of [`crate::sandbox::serve`]. If set, the sandbox starts the server instead of this process.
     pub sandbox: Option<&'a Path>,
     /// Accept a result that lacks the commands that the server rejected.
     pub skip_failed_commands: bool,
 }
-
-// The former name of [`ReplayOptions`].
-pub use self::ReplayOptions as Choices;
 
 /// The rebuilt data of a recovery point, as a temporary backup. Dropping it deletes the files.
 pub struct ReplayedBackup {
@@ -70,9 +63,6 @@ pub struct ReplayedBackup {
     failures: FailedCommands,
     _directory: TempDir,
 }
-
-/// The former name of [`ReplayedBackup`].
-pub use self::ReplayedBackup as Replayed;
 
 impl ReplayedBackup {
     /// Describes the commands that were skipped, and their keys. `None` if the data is exact.
@@ -117,7 +107,7 @@ impl ContinuousBackup {
     /// When the chain is damaged, or the temporary server cannot load it or rejects a command.
     pub fn replay(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         point: LogPosition,
         workshop: ReplayEnvironment,
     ) -> Result<ReplayedBackup> {
@@ -130,7 +120,7 @@ impl ContinuousBackup {
     /// As [`ContinuousBackup::replay`].
     pub fn replay_with(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         point: LogPosition,
         workshop: ReplayEnvironment,
         choices: ReplayOptions,
@@ -196,7 +186,7 @@ impl ContinuousBackup {
 
     fn scripts(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         point: LogPosition,
         directory: &Path,
     ) -> Result<Vec<ReplayScript>> {
@@ -234,7 +224,7 @@ impl ContinuousBackup {
 
 /// Stores a snapshot of the temporary server, with the slots and memory limit of the shard in `base`.
 fn save(
-    control: &Control,
+    control: &TaskHandle,
     server: &TemporaryServer,
     draft: &BackupWriter,
     index: usize,

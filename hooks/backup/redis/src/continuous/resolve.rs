@@ -3,7 +3,7 @@
 use midships_backup::Result;
 use midships_backup::continuous::{BaseBackup, LogChain, shown};
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use super::ContinuousBackup;
 use super::history::{KeyChangeKind, SearchCriteria};
@@ -14,7 +14,7 @@ impl ContinuousBackup {
     ///
     /// # Errors
     /// When that moment cannot be restored. The message names the nearest times that can.
-    pub fn resolve(&self, control: &Control, moment: &RecoveryTarget) -> Result<LogPosition> {
+    pub fn resolve(&self, control: &TaskHandle, moment: &RecoveryTarget) -> Result<LogPosition> {
         let Self {
             timeline, release, ..
         } = self;

@@ -21,19 +21,11 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use midships_backup::continuous::{now, shown};
-use midships_engine::task::Control;
-use midships_model::redis::cluster_standby::{Record, StandbyStatus};
+use midships_engine::task::TaskHandle;
+use midships_model::redis::cluster_standby::{StandbyRecord, StandbyStatus};
 
 use self::observation::{ObservedServer, StandbyObservation};
 use self::shared::{ReplicationInstructions, SharedState};
-/// The former name of [`ReplicaConnection`].
-pub use self::site::ReplicaConnection as Link;
-/// The former name of [`StandbyEnvironment`].
-pub use self::site::StandbyEnvironment as Site;
-/// The former name of [`StandbyServer`].
-pub use self::site::StandbyServer as Member;
-/// The former name of [`StandbySettings`].
-pub use self::site::StandbySettings as Settings;
 pub use self::site::{ReplicaConnection, StandbyEnvironment, StandbyServer, StandbySettings};
 use crate::threads::locked;
 
@@ -41,7 +33,7 @@ const POLL: Duration = Duration::from_millis(50);
 
 /// Feeds the servers that connect to `listener`, until [`StandbyEnvironment::is_stopping`] returns
 /// true. Every failure is reported in the status and retried.
-pub fn run(control: &Control, site: &dyn StandbyEnvironment, listener: &TcpListener) {
+pub fn run(control: &TaskHandle, site: &dyn StandbyEnvironment, listener: &TcpListener) {
     let shared = &SharedState::new(site);
     thread::scope(|scope| {
         scope.spawn(|| source::watch(shared));
@@ -87,7 +79,7 @@ struct StandbyCoordinator<'a> {
 
 impl<'a> StandbyCoordinator<'a> {
     /// Starts from the previous process's status, so that a promotion in progress keeps its stop time across a restart.
-    fn new(shared: &'a SharedState<'a>, record: &Record) -> Self {
+    fn new(shared: &'a SharedState<'a>, record: &StandbyRecord) -> Self {
         Self {
             shared,
             status: record.status.clone().unwrap_or_default(),
@@ -95,7 +87,7 @@ impl<'a> StandbyCoordinator<'a> {
         }
     }
 
-    fn tick(&mut self, record: &Record) {
+    fn tick(&mut self, record: &StandbyRecord) {
         let site = self.shared.site;
         let id = record.stop.as_ref().map(|stop| stop.id);
         if self.requested.map(|(known, _)| known) != id {

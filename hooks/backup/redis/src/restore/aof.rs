@@ -7,8 +7,8 @@ use midships_backup::Result;
 use midships_backup::manifest::BackupFile;
 use midships_backup::source::RestoreSource;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
-use midships_rdb::{Origin, Reader};
+use midships_engine::task::TaskHandle;
+use midships_rdb::{FileMetadata, Reader};
 
 use crate::backup::unreadable;
 
@@ -25,7 +25,7 @@ fn incomplete(object: &BackupFile, why: &str) -> Problem {
 
 /// Verifies the file's checksum, and that no later writes exist after its RDB content or in an AOF next to it.
 pub(super) fn require_complete(
-    control: &Control,
+    control: &TaskHandle,
     source: &RestoreSource,
     object: &BackupFile,
 ) -> Result<()> {
@@ -100,7 +100,7 @@ pub(super) fn require_complete(
     })
 }
 
-fn read(object: &BackupFile, content: &mut dyn Read) -> Result<Origin> {
+fn read(object: &BackupFile, content: &mut dyn Read) -> Result<FileMetadata> {
     let failed = |error| unreadable(object, &error);
     let mut content = BufReader::new(content);
     // Detect an AOF without an RDB preamble. It starts with a command (`*`) or a timestamp (`#`).

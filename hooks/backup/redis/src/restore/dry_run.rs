@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use midships_backup::Result;
 use midships_backup::codec::damaged;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use midships_rdb::{DumpPayloadWriter, RdbVersion};
 
 use super::tally::now;
@@ -50,7 +50,10 @@ pub(super) fn functions(target: &RestoreTarget, libraries: &[Vec<u8>]) -> Result
 }
 
 /// The RDB version to convert values to. Hash templates are kept only if the target accepts a sample; otherwise they become hashes.
-pub(super) fn conversion_format(control: &Control, target: &RestoreTarget) -> Result<RdbVersion> {
+pub(super) fn conversion_format(
+    control: &TaskHandle,
+    target: &RestoreTarget,
+) -> Result<RdbVersion> {
     const WITHOUT_TEMPLATES: RdbVersion = RdbVersion(14);
     if !target.format.has_templates() {
         return Ok(target.format);
@@ -78,7 +81,7 @@ pub(super) fn frame(format: RdbVersion, kind: u8, value: &[u8]) -> io::Result<Ve
 }
 
 pub(super) struct DryRun<'a> {
-    control: &'a Control,
+    control: &'a TaskHandle,
     target: &'a RestoreTarget<'a>,
     file: &'a str,
     /// A key name that maps to the first master. `RESTORE` is sent without `REPLACE`, so an existing key of this name is safe.
@@ -89,7 +92,7 @@ pub(super) struct DryRun<'a> {
 }
 
 impl<'a> DryRun<'a> {
-    pub fn new(control: &'a Control, target: &'a RestoreTarget, file: &'a str) -> Self {
+    pub fn new(control: &'a TaskHandle, target: &'a RestoreTarget, file: &'a str) -> Self {
         let mut names = (now()..i64::MAX).map(|number| format!("midships:dry-run:{number}"));
         let name = names.find(|name| matches!(target.place(name.as_bytes(), None), Some((0, _))));
         Self {

@@ -13,7 +13,7 @@ use midships_backup::source::RestoreSource;
 use midships_client_redis::Slots;
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use midships_rdb::{
     DecodableType, DumpPayloadWriter, Item, KeyAttributes, MAX_STRING, RdbVersion, Reader,
     ValueSummary,
@@ -98,7 +98,11 @@ struct CombinedFileFindings {
 }
 
 impl SourceInspection {
-    pub fn of(control: &Control, source: &RestoreSource, target: &RestoreTarget) -> Result<Self> {
+    pub fn of(
+        control: &TaskHandle,
+        source: &RestoreSource,
+        target: &RestoreTarget,
+    ) -> Result<Self> {
         let is_plain = source.manifest.is_none();
         let passes = 1 + u64::from(is_plain);
         // Data rebuilt for point-in-time recovery has the ID and time of the rebuild, not of the
@@ -215,7 +219,7 @@ impl SourceInspection {
 }
 
 fn plan_large_values(
-    control: &Control,
+    control: &TaskHandle,
     source: &RestoreSource,
     target: &RestoreTarget,
     files: &mut [InspectedFile],
@@ -242,7 +246,7 @@ fn plan_large_values(
 /// Keeps one version of each function library, and warns about the others.
 ///
 /// Shards can differ if a library was being deployed during the backup, and a server holds only one library per name.
-fn one_version_each(control: &Control, functions: &BTreeSet<Vec<u8>>) -> Vec<Vec<u8>> {
+fn one_version_each(control: &TaskHandle, functions: &BTreeSet<Vec<u8>>) -> Vec<Vec<u8>> {
     let mut by_name = BTreeMap::new();
     for code in functions {
         let name = library_name(code);
@@ -271,7 +275,7 @@ impl Write for BoundedBuffer {
 }
 
 struct RdbFileInspector<'a> {
-    control: &'a Control,
+    control: &'a TaskHandle,
     target: &'a RestoreTarget<'a>,
     shared: &'a Mutex<CombinedFileFindings>,
     file: InspectedFile,

@@ -7,7 +7,7 @@ use midships_backup::Result;
 use midships_backup::manifest::BackupFile;
 use midships_backup::source::RestoreSource;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use midships_rdb::{
     DecodableType, DumpPayloadWriter, Element, Error, Item, Reader, StreamSkeleton,
 };
@@ -63,7 +63,7 @@ pub(super) fn unconvertible(
 
 /// Reads a verified file again, and decodes its unchecked large values without writing them.
 pub(super) fn check_large_values(
-    control: &Control,
+    control: &TaskHandle,
     source: &RestoreSource,
     target: &RestoreTarget,
     object: &BackupFile,

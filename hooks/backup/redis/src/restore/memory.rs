@@ -3,9 +3,9 @@
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
-use midships_client_redis::Information;
+use midships_client_redis::InfoFields;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use serde::{Deserialize, Serialize};
 
 use super::inspection::SourceInspection;
@@ -114,7 +114,7 @@ impl MemoryBudget {
     /// Refuses a source that does not fit. A borderline case is attempted if the target is empty, because no data can be evicted.
     pub fn require_room(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         target: &RestoreTarget,
         is_skipped: bool,
     ) -> Result<()> {
@@ -156,7 +156,7 @@ impl MemoryBudget {
     }
 
     /// Raises `maxmemory` where needed. Also resets a limit that an interrupted run raised and this run does not need.
-    pub fn raise(&self, control: &Control, target: &RestoreTarget) -> Result<()> {
+    pub fn raise(&self, control: &TaskHandle, target: &RestoreTarget) -> Result<()> {
         for (master, (room, shard)) in self.rooms.iter().zip(&target.shards).enumerate() {
             let MaxmemoryOverride { from, to } = room.limit;
             if to != shard.head.number("maxmemory") {
@@ -185,7 +185,7 @@ impl MemoryBudget {
     }
 
     /// Checks that the written keys fit under the original limits, unless the source held them under the same or a lower limit.
-    pub fn confirm(&self, control: &Control, target: &RestoreTarget) -> Result<()> {
+    pub fn confirm(&self, control: &TaskHandle, target: &RestoreTarget) -> Result<()> {
         for (master, room) in self.raised_rooms().filter(|(_, room)| !room.is_proven) {
             let (mut connection, from) = (target.connect(master)?, room.limit.from);
             let info = wait_for_memory(control, &mut connection, from - SLACK.min(from))?;
@@ -206,7 +206,7 @@ impl MemoryBudget {
     }
 
     /// Resets the limits of all masters, even if one fails. Returns the number of keys that they evict as a result.
-    pub fn reset(&self, control: &Control, target: &RestoreTarget) -> Result<u64> {
+    pub fn reset(&self, control: &TaskHandle, target: &RestoreTarget) -> Result<u64> {
         let reset = |(master, room): (usize, &MasterCapacity)| {
             room.limit
                 .reset(control, target.servers, &target.shards[master].head.address)
@@ -218,7 +218,7 @@ impl MemoryBudget {
 
 /// Resets these limits wherever they still apply. A master may have become a replica since.
 pub(super) fn reset_all(
-    control: &Control,
+    control: &TaskHandle,
     servers: &ServerEndpoints,
     raised: &[MaxmemoryOverride],
 ) -> Result<()> {
@@ -236,17 +236,17 @@ pub(super) fn reset_all(
 }
 
 /// The memory that counts towards `maxmemory`.
-fn counted_memory(info: &Information) -> u64 {
+fn counted_memory(info: &InfoFields) -> u64 {
     let number = |name| info.value::<u64>(name).unwrap_or(0);
     number("used_memory").saturating_sub(number("mem_not_counted_for_evict"))
 }
 
 /// Waits briefly for the used memory to fall to `limit`, and returns the server's `INFO`. A cancelled restore does not wait.
 fn wait_for_memory(
-    control: &Control,
+    control: &TaskHandle,
     connection: &mut Connection,
     limit: u64,
-) -> Result<Information> {
+) -> Result<InfoFields> {
     let _ = threads::poll(control, Instant::now() + SETTLING, &mut || {
         Ok(counted_memory(&connection.info()?) <= limit)
     });
@@ -255,7 +255,7 @@ fn wait_for_memory(
 
 impl MaxmemoryOverride {
     /// Returns the number of keys that the server evicts to get below its original limit.
-    fn reset(self, control: &Control, servers: &ServerEndpoints, address: &str) -> Result<u64> {
+    fn reset(self, control: &TaskHandle, servers: &ServerEndpoints, address: &str) -> Result<u64> {
         let Self { from, to } = self;
         let reset = Connection::open(&servers.client, address).and_then(|mut connection| {
             let before = wait_for_memory(control, &mut connection, from - SLACK.min(from))?;
@@ -272,7 +272,7 @@ impl MaxmemoryOverride {
                 }
                 return Ok(0);
             }
-            let total = |info: &Information| info.value::<u64>("evicted_keys").unwrap_or(0);
+            let total = |info: &InfoFields| info.value::<u64>("evicted_keys").unwrap_or(0);
             let evicted = total(&wait_for_memory(control, &mut connection, from)?)
                 .saturating_sub(total(&before));
             if evicted > 0 {

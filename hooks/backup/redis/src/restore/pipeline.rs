@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use midships_backup::Result;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use midships_rdb::KeyAttributes;
 
 use super::target::{MORE_MEMORY, RestoreTarget, await_free};
@@ -16,7 +16,7 @@ const MAX_BATCH: usize = 256 << 10;
 const MAX_PAIRS: u64 = 128;
 
 pub(super) struct Pipeline<'a> {
-    control: &'a Control,
+    control: &'a TaskHandle,
     connection: Connection,
     batch: Vec<u8>,
     batch_size: usize,
@@ -35,7 +35,7 @@ pub(super) struct Pipeline<'a> {
 }
 
 impl<'a> Pipeline<'a> {
-    pub fn open(control: &'a Control, target: &RestoreTarget, master: usize) -> Result<Self> {
+    pub fn open(control: &'a TaskHandle, target: &RestoreTarget, master: usize) -> Result<Self> {
         let mut connection = target.connect(master)?;
         Ok(Self {
             control,

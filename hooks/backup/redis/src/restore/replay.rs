@@ -7,7 +7,7 @@ use midships_backup::Result;
 use midships_backup::codec::damaged;
 use midships_backup::manifest::BackupFile;
 use midships_backup::source::RestoreSource;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use midships_rdb::{
     DumpPayloadWriter, Error, Item, KeyAttributes, RdbVersion, Reader, ValueSummary,
 };
@@ -26,7 +26,7 @@ const CHANGED: &str = "the file changed during the restore";
 
 /// Writes all keys after the first `skipped`. `checkpoint` receives the number of keys that the target has acknowledged.
 pub(super) fn file(
-    control: &Control,
+    control: &TaskHandle,
     source: &RestoreSource,
     target: &RestoreTarget,
     file: &InspectedFile,
@@ -79,7 +79,7 @@ pub(super) fn file(
 
 /// Deletes the partial values of an interrupted run. Their keys may have expired since, so the next run might never replace them.
 pub(super) fn discard_pieces(
-    control: &Control,
+    control: &TaskHandle,
     target: &RestoreTarget,
     file: &InspectedFile,
     checksum: u64,

@@ -6,7 +6,7 @@ use midships_backup::Result;
 use midships_client_redis::{SLOTS, Slots, slot_of};
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use midships_rdb::RdbVersion;
 
 use super::tally::{MemoryOverhead, RestoreTotals};
@@ -20,7 +20,7 @@ pub(super) const MORE_MEMORY: &str = "raise server.resources.limits.memory or me
 
 /// The masters that a restore writes to, with their limits and capabilities.
 pub(super) struct RestoreTarget<'a> {
-    control: &'a Control,
+    control: &'a TaskHandle,
     pub servers: &'a ServerEndpoints,
     pub shards: Vec<Shard>,
     /// The index of each slot's shard; empty without cluster mode.
@@ -44,7 +44,7 @@ pub(super) struct RestoreTarget<'a> {
 }
 
 impl<'a> RestoreTarget<'a> {
-    pub fn observe(control: &'a Control, servers: &'a ServerEndpoints) -> Result<Self> {
+    pub fn observe(control: &'a TaskHandle, servers: &'a ServerEndpoints) -> Result<Self> {
         let shards = servers.shards(control)?;
         let (mut owners, mut version, mut max_payload) = (Vec::new(), u16::MAX, u64::MAX);
         let (mut max_string, mut is_configurable) = (u64::MAX, true);
@@ -371,7 +371,7 @@ impl<'a> RestoreTarget<'a> {
 }
 
 /// Waits until deleted values no longer count towards `maxmemory`.
-pub(super) fn await_free(control: &Control, connection: &mut Connection) -> Result<()> {
+pub(super) fn await_free(control: &TaskHandle, connection: &mut Connection) -> Result<()> {
     let mut is_free = || Ok(connection.info()?.value("lazyfree_pending_objects") <= Some(0_u64));
     threads::poll(
         control,

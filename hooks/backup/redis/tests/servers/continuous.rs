@@ -9,7 +9,7 @@ mod recorder;
 mod replay;
 mod standby;
 
-use midships_backup_redis::continuous::history::{Effect, Search};
+use midships_backup_redis::continuous::history::{KeyChangeKind, SearchCriteria};
 use midships_backup_redis::continuous::point::RecoveryTarget;
 use midships_backup_redis::restore::OverwritePolicy::{Everything, MatchingKeys, Never};
 
@@ -48,7 +48,7 @@ fn a_flushed_cluster_is_restored_into_one_server() {
     let events = in_task(|control| {
         recorder
             .recording()
-            .history(control, &Search::new(&keys, 9))
+            .history(control, &SearchCriteria::new(&keys, 9))
     })
     .unwrap();
     let effects: Vec<_> = events
@@ -58,9 +58,9 @@ fn a_flushed_cluster_is_restored_into_one_server() {
     assert_eq!(
         effects,
         [
-            (Effect::Written, 1),
-            (Effect::Deleted, 1),
-            (Effect::Flushed, 3)
+            (KeyChangeKind::Written, 1),
+            (KeyChangeKind::Deleted, 1),
+            (KeyChangeKind::Flushed, 3)
         ]
     );
     let restored = recorder

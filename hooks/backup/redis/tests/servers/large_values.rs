@@ -3,7 +3,7 @@
 use std::sync::Mutex;
 
 use midships_backup_redis::restore::OverwritePolicy::{Everything, MatchingKeys, Never};
-use midships_backup_redis::restore::{Position, Restore};
+use midships_backup_redis::restore::{Restore, RestoreCheckpoint};
 
 use crate::backup_of;
 use crate::support::{Server, cluster, in_task, plain, program, restore, restore_with, servers};
@@ -165,11 +165,11 @@ fn an_interrupted_large_value_is_invisible_and_is_finished_later() {
     );
     origin.lua("for i = 1, 5000 do redis.call('RPUSH', 'jobs', ('x'):rep(1000)) end");
     let source = &backup_of(&origin);
-    let save = &|position: &Position| {
+    let save = &|position: &RestoreCheckpoint| {
         *saved.lock().unwrap() = Some(position.clone());
         Ok(())
     };
-    let run = |from: Option<Position>| {
+    let run = |from: Option<RestoreCheckpoint>| {
         in_task(|control| {
             Restore {
                 control,

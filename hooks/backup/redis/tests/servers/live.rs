@@ -6,7 +6,7 @@ use midships_backup::Result;
 use midships_backup::source::RestoreSource;
 use midships_backup::store::Store;
 use midships_backup_redis::live::LiveSource;
-use midships_backup_redis::restore::{Options, OverwritePolicy, Restore};
+use midships_backup_redis::restore::{OverwritePolicy, Restore, RestoreOptions};
 use midships_client_redis::Client;
 
 use crate::filled;
@@ -100,7 +100,7 @@ fn an_interrupted_copy_continues_from_a_new_snapshot() {
         source.run("PUBLISH channel x");
         let (files, resumed) = (capture(&live, &target), saved.lock().unwrap().clone());
         in_task(|control| {
-            let mut options = Options::default();
+            let mut options = RestoreOptions::default();
             options.is_retaken = is_retaken;
             Restore {
                 control,

@@ -19,7 +19,7 @@ use std::time::Duration;
 use midships_backup::source::RestoreSource;
 use midships_backup_redis::drill;
 use midships_backup_redis::restore::OverwritePolicy::{Everything, MatchingKeys, Never};
-use midships_backup_redis::restore::{Position, Restore};
+use midships_backup_redis::restore::{Restore, RestoreCheckpoint};
 use midships_engine::step::Problem;
 use support::{Server, back_up, cluster, in_task, major, plain, program, restore, servers, until};
 
@@ -236,11 +236,11 @@ fn existing_keys_are_overwritten_only_on_request() {
 fn a_resumed_restore_keeps_later_writes_and_replaces_lost_keys() {
     let (origin, target, saved) = (filled(""), Server::start(""), Mutex::new(Vec::new()));
     let source = &backup_of(&origin);
-    let save = &|position: &Position| -> Result<(), Problem> {
+    let save = &|position: &RestoreCheckpoint| -> Result<(), Problem> {
         saved.lock().unwrap().push(position.clone());
         Ok(())
     };
-    let run = |target, overwrite, from: Option<&Position>| {
+    let run = |target, overwrite, from: Option<&RestoreCheckpoint>| {
         in_task(|control| {
             Restore {
                 control,

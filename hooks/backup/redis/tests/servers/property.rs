@@ -4,7 +4,7 @@ use std::sync::Mutex;
 
 use fastrand::Rng;
 use midships_backup_redis::restore::OverwritePolicy::{Everything, Never};
-use midships_backup_redis::restore::{Position, Restore};
+use midships_backup_redis::restore::{Restore, RestoreCheckpoint};
 
 use crate::backup_of;
 use crate::support::{Server, in_task, servers, until};
@@ -103,7 +103,7 @@ fn every_backup_restores_under_the_same_settings() {
         };
         // The last checkpoint follows the last write. The limit is reset after it.
         let written = Mutex::new(None);
-        let save = &|_: &Position| {
+        let save = &|_: &RestoreCheckpoint| {
             *written.lock().unwrap() = Some(target.state());
             Ok(())
         };

@@ -12,10 +12,10 @@ use midships_backup::draft::BackupDestination;
 use midships_backup::source::RestoreSource;
 use midships_backup::store::Store;
 use midships_backup_redis::connection::Connection;
-use midships_backup_redis::restore::{Options, OverwritePolicy, Restore, RestoreCounts};
+use midships_backup_redis::restore::{OverwritePolicy, Restore, RestoreCounts, RestoreOptions};
 use midships_backup_redis::{ServerEndpoints, backup};
-use midships_client_redis::{Client, Information};
-use midships_engine::task::{Control, TaskOptions};
+use midships_client_redis::{Client, InfoFields};
+use midships_engine::task::{TaskHandle, TaskOptions};
 use tempfile::TempDir;
 
 pub fn program() -> String {
@@ -49,7 +49,7 @@ pub fn was_logged(text: &str) -> bool {
     LOG.lock().unwrap().iter().any(|line| line.contains(text))
 }
 
-pub fn in_task<T: Send + Sync>(work: impl Fn(&Control) -> T + Sync) -> T {
+pub fn in_task<T: Send + Sync>(work: impl Fn(&TaskHandle) -> T + Sync) -> T {
     let result = OnceLock::new();
     let _ = TaskOptions {
         name: "test",
@@ -188,7 +188,7 @@ impl Server {
 
     /// A field of `INFO`.
     pub fn number(&self, field: &str) -> u64 {
-        Information::of(&self.run("INFO")).value(field).unwrap()
+        InfoFields::of(&self.run("INFO")).value(field).unwrap()
     }
 
     /// The server's own digest of all keys, and its function libraries.
@@ -277,10 +277,10 @@ pub fn restore_with<'a>(
     source: &RestoreSource,
     target: &Server,
     overwrite: OverwritePolicy,
-    choose: impl Fn(&mut Options<'a>) + Sync,
+    choose: impl Fn(&mut RestoreOptions<'a>) + Sync,
 ) -> Result<RestoreCounts> {
     in_task(|control| {
-        let mut options = Options::default();
+        let mut options = RestoreOptions::default();
         choose(&mut options);
         Restore {
             control,

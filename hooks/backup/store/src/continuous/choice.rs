@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use super::{BaseBackup, LogChain, RecordingMetadata, RecordingTimeline, now, shown};
 use crate::Result;
@@ -53,7 +53,7 @@ impl RecordingTimeline {
     ///
     /// It also waits for an idle recorder, because only its next upload proves that there were no
     /// writes.
-    pub fn await_writes(&self, control: &Control, time: i64) -> Result<bool> {
+    pub fn await_writes(&self, control: &TaskHandle, time: i64) -> Result<bool> {
         let goal = time.min(now());
         let is_catching_up = |chain: &&LogChain| {
             chain.head.ended.is_empty() && chain.head.through < goal && !chain.is_stale()
@@ -79,7 +79,7 @@ impl RecordingTimeline {
 
     /// The time up to which the chain from [`Self::latest`] can be replayed. Logs a warning if its
     /// recording has stopped.
-    pub fn end_of_latest(&self, control: &Control, release: &Store) -> Result<i64> {
+    pub fn end_of_latest(&self, control: &TaskHandle, release: &Store) -> Result<i64> {
         let newest = self
             .latest(release)?
             .ok_or_else(|| self.outside_windows_problem(release, 0))?;

@@ -9,7 +9,7 @@ use std::io::{BufRead, BufReader, Read};
 use std::ops::Range;
 
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use super::segment::SegmentBuffer;
 use super::{
@@ -112,7 +112,7 @@ impl LogChain {
     /// When the store fails, or the head counts no segment.
     pub fn append(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         encoding: &Encoding,
         buffer: &SegmentBuffer,
         head: &RecordingMetadata,

@@ -12,26 +12,10 @@ mod schedule;
 mod uploads;
 mod writer;
 
-pub use self::pacing::{FullCopyBackoff, FullCopyBackoff as Pacing, microseconds};
-/// The former name of [`QueueState`].
-pub use self::queue::QueueState as State;
-/// The former name of [`SegmentQueue`].
-pub use self::queue::SegmentQueue as Queue;
+pub use self::pacing::{FullCopyBackoff, microseconds};
 pub use self::queue::{QueueState, SegmentQueue};
-/// The former name of [`RecorderHost`].
-pub use self::reporter::RecorderHost as Host;
-/// The former name of [`RecorderLimits`].
-pub use self::reporter::RecorderLimits as Settings;
-/// The former name of [`RecordingStatus`].
-pub use self::reporter::RecordingStatus as Status;
-/// The former name of [`RoleChangeProgress`].
-pub use self::reporter::RoleChangeProgress as Handover;
-/// The former name of [`StatusReporter`].
-pub use self::reporter::StatusReporter as Reporter;
 pub use self::reporter::{
     MAX_TEST_BYTES, RESTORED, RecorderHost, RecorderLimits, RecordingStatus, RoleChangeProgress,
     StatusReporter,
 };
-/// The former name of [`LogChainWriter`].
-pub use self::writer::LogChainWriter as Writer;
-pub use self::writer::{LogChainWriter, RetentionSchedule, RetentionSchedule as Trimming};
+pub use self::writer::{LogChainWriter, RetentionSchedule};

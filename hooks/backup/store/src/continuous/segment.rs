@@ -11,7 +11,7 @@ use std::sync::mpsc::sync_channel;
 use std::thread;
 
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use ring::digest::{Context, SHA256};
 
 use super::blocks::BlockReader;
@@ -126,7 +126,7 @@ impl LogChain {
     /// When the store fails.
     pub fn write_segment(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         encoding: &Encoding,
         number: u64,
         buffer: &SegmentBuffer,
@@ -138,7 +138,7 @@ impl LogChain {
     pub(super) fn write_segment_after(
         &self,
         prefix: &[u8],
-        control: &Control,
+        control: &TaskHandle,
         encoding: &Encoding,
         number: u64,
         buffer: &SegmentBuffer,
@@ -167,7 +167,7 @@ impl LogChain {
     /// When the store or `visit` fails, or a segment is missing or damaged.
     pub fn read_log(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         identities: &DecryptionKeys,
         base: &BaseBackup,
         until: i64,
@@ -181,10 +181,9 @@ impl LogChain {
     ///
     /// # Errors
     /// When the store or `visit` fails, or a segment is missing or damaged.
-    #[doc(hidden)]
     pub fn verify_log<'a>(
         &'a self,
-        control: &Control,
+        control: &TaskHandle,
         identities: &'a DecryptionKeys,
         base: &BaseBackup,
         until: i64,
@@ -221,7 +220,7 @@ impl LogRange<'_> {
     /// Visits the frames. `accept` gets the checksum of each stored block before it is decoded.
     fn read(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         accept: &mut dyn FnMut(u64) -> bool,
         parse: SegmentParser,
         visit: &mut dyn FnMut(ReplicationFrame) -> Result<()>,
@@ -257,7 +256,6 @@ impl LogRange<'_> {
 }
 
 /// A part of a chain's log whose segments have matched their SHA-256 checksums.
-#[doc(hidden)]
 pub struct VerifiedLog<'a> {
     range: LogRange<'a>,
     /// The checksums of the stored blocks of all segments, in order.
@@ -271,7 +269,7 @@ impl VerifiedLog<'_> {
     /// When the store or `visit` fails, or a segment is missing or has changed.
     pub fn read(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         visit: &mut dyn FnMut(ReplicationFrame) -> Result<()>,
     ) -> Result<()> {
         let mut expected = self.checksums.iter().copied();

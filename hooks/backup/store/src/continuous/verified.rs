@@ -15,7 +15,6 @@ use crate::codec::{DecryptionKeys, damaged};
 
 /// The header of a frame, and its location in a [`VerifiedSegment`].
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct FrameLocation {
     /// The index of the shard.
     pub shard: usize,

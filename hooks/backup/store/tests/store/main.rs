@@ -23,11 +23,11 @@ use midships_backup::retention::Retention;
 use midships_backup::source::RestoreSource;
 use midships_backup::store::Store;
 use midships_engine::step::Problem;
-use midships_engine::task::{Control, TaskOptions};
+use midships_engine::task::{TaskHandle, TaskOptions};
 
 const FIXTURE: &str = include_str!("../format-1/20260131T020000Z-0013fa/manifest.json");
 
-fn in_task<T: Send + Sync>(work: impl Fn(&Control) -> T + Sync) -> T {
+fn in_task<T: Send + Sync>(work: impl Fn(&TaskHandle) -> T + Sync) -> T {
     let result = OnceLock::new();
     let _ = TaskOptions {
         name: "test",

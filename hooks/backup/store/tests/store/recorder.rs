@@ -7,15 +7,15 @@ use std::time::{Duration, Instant};
 use midships_backup::Result;
 use midships_backup::codec::{DecryptionKeys, Encoding};
 use midships_backup::continuous::recorder::{
-    FullCopyBackoff, Host, LogChainWriter, RecorderLimits, RecordingStatus, StatusReporter,
+    FullCopyBackoff, LogChainWriter, RecorderHost, RecorderLimits, RecordingStatus, StatusReporter,
 };
 use midships_backup::continuous::{
     BaseBackup, LogChain, RecordingDirectory, RecordingMetadata, StreamPosition, now,
 };
 use midships_backup::draft::BackupDestination;
 use midships_backup::store::Store;
-use midships_engine::task::Control;
-use midships_model::redis::other_site::Presence;
+use midships_engine::task::TaskHandle;
+use midships_model::redis::other_site::SiteStatus;
 
 use super::bucket::Bucket;
 use super::{in_task, write};
@@ -26,7 +26,7 @@ struct Process {
     is_stopping: Arc<AtomicBool>,
 }
 
-impl Host for Process {
+impl RecorderHost for Process {
     fn settings(&self) -> &RecorderLimits {
         &self.settings
     }
@@ -48,7 +48,7 @@ impl Host for Process {
 }
 
 /// Runs a recorder of one shard while `work` runs.
-fn record(store: &Store, is_write_once: bool, work: impl Fn(&Control, &LogChainWriter) + Sync) {
+fn record(store: &Store, is_write_once: bool, work: impl Fn(&TaskHandle, &LogChainWriter) + Sync) {
     let mut settings = RecorderLimits::new(std::env::temp_dir(), |_| ());
     settings.tick = Duration::from_millis(50);
     settings.set_write_once(is_write_once);
@@ -102,7 +102,7 @@ fn chains(store: &Store) -> Vec<LogChain> {
     timeline.chains
 }
 
-fn add_base(control: &Control, writer: &LogChainWriter, ready: i64) {
+fn add_base(control: &TaskHandle, writer: &LogChainWriter, ready: i64) {
     let created = writer.create_base(control, &|draft| {
         let mut contents = write(draft, b"x")?;
         BaseBackup::mark(&mut contents, ready, 0);
@@ -208,7 +208,7 @@ fn a_write_once_chain_continues_in_a_bucket_that_ignores_a_range_beyond_the_obje
 #[test]
 fn a_locked_base_beyond_the_log_and_a_change_of_the_format_start_new_chains() {
     let (bucket, store) = Bucket::start(false);
-    let start = |control: &Control, writer: &LogChainWriter| {
+    let start = |control: &TaskHandle, writer: &LogChainWriter| {
         add_base(control, writer, 1);
         send(writer, b"ab");
     };
@@ -299,7 +299,7 @@ fn a_write_once_presence_supersedes_the_single_file_and_expires() {
         let (bucket, store) = Bucket::start(is_locked);
         let (archive, mut presence) = (
             RecordingDirectory::beside(&store).unwrap(),
-            Presence::default(),
+            SiteStatus::default(),
         );
         presence.updated = 1;
         archive.write_presence(&presence).unwrap();
@@ -312,7 +312,7 @@ fn a_write_once_presence_supersedes_the_single_file_and_expires() {
         let objects = &bucket.lock().unwrap().objects;
         assert_eq!(objects.len(), if is_locked { 14 } else { 4 });
         let single = &objects["release.continuous/presence.json"];
-        let single: Presence = serde_json::from_slice(single).unwrap();
+        let single: SiteStatus = serde_json::from_slice(single).unwrap();
         assert_eq!(single.is_promoted, !is_locked);
     }
 }

@@ -25,9 +25,6 @@ pub enum JobPodState {
     Lost,
 }
 
-/// The former name of [`JobPodState`].
-pub use self::JobPodState as Run;
-
 impl Client {
     /// Starts a Job from a CronJob's template, without retries and with the container arguments
     /// changed by `edit`. If `counts` is true, the Job's success updates the CronJob's
@@ -48,7 +45,6 @@ impl Client {
     ///
     /// # Errors
     /// When a request fails.
-    #[doc(hidden)]
     pub async fn start_job_with(
         &self,
         cron_job: &str,
@@ -129,7 +125,6 @@ impl Client {
     ///
     /// # Errors
     /// When a request fails.
-    #[doc(hidden)]
     pub async fn has_failed_predecessor(&self, name: &str) -> Result<bool> {
         let Some(job) = self.get::<Job>(name).await?.filter(is_repair) else {
             return Ok(false);
@@ -343,7 +338,6 @@ fn condition(status: PodStatus) -> Option<String> {
 }
 
 /// The action that a user has started the Job for. A hook or a scheduled run has none.
-#[doc(hidden)]
 #[must_use]
 pub fn action_of(job: &Job) -> Option<&str> {
     let pods = job.spec.iter().filter_map(|it| it.template.spec.as_ref());
@@ -353,7 +347,6 @@ pub fn action_of(job: &Job) -> Option<&str> {
 }
 
 /// Whether a user has started the Job as a `reconcile` or a `restart`.
-#[doc(hidden)]
 #[must_use]
 pub fn is_repair(job: &Job) -> bool {
     matches!(action_of(job), Some("reconcile" | "restart"))

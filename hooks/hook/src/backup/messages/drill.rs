@@ -13,15 +13,16 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use indicatif::HumanBytes;
-use midships_backup::codec::Identities;
+use midships_backup::codec::DecryptionKeys;
 use midships_backup::store::Store;
 use midships_backup_brokers::messages::{
-    BrokerDiscovery, Brokers, GroupPlan, MessageCounts, Plan, Point, Recording, Tables,
+    BrokerDiscovery, BrokerEndpoints, BrokerGroupRestorePlan, BrokerStateTables, ContinuousBackup,
+    MessageCounts, MessageRestorePlan, RestoreTime,
 };
 use midships_backup_redis::continuous::point::RecoveryTarget;
 use midships_client_rocketmq::ProductVersion;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use super::fill::{self, BrokerGroupDestination, StoreWriter};
 use super::site::PlaintextBrokers;
@@ -51,8 +52,8 @@ fn home(directory: &Path, number: usize) -> PathBuf {
 /// Writes the directory `group-N/store` for each broker group in `groups`. Returns a summary, and
 /// the message counts of all groups.
 fn write(
-    control: &Control,
-    (plan, point): (&Plan<'_>, Point),
+    control: &TaskHandle,
+    (plan, point): (&MessageRestorePlan<'_>, RestoreTime),
     groups: Range<usize>,
     directory: &Path,
 ) -> Result<(String, Vec<MessageCounts>), Problem> {
@@ -63,7 +64,7 @@ fn write(
                 .contains(&number)
                 .then(|| StoreLocation::Directory(home(directory, number))),
         ),
-        tables: Tables::default(),
+        tables: BrokerStateTables::default(),
         retention: None,
     };
     let fill = StoreWriter {
@@ -86,8 +87,8 @@ fn write(
 }
 
 pub fn download(
-    control: &Control,
-    (store, identities): (Store, Identities),
+    control: &TaskHandle,
+    (store, identities): (Store, DecryptionKeys),
     moment: &RecoveryTarget,
     directory: &Path,
 ) -> Result<String, Problem> {
@@ -103,7 +104,8 @@ pub fn download(
             "use that store, or choose another directory with --to",
         ));
     }
-    let recording = Recording::read(control, store, identities, fill::latest_time(moment), "")?;
+    let recording =
+        ContinuousBackup::read(control, store, identities, fill::latest_time(moment), "")?;
     let point = fill::resolve(control, &recording, moment)?;
     let plan = recording.verify(control, point)?;
     let (summary, _) = write(control, (&plan, point), 0..plan.groups.len(), directory)?;
@@ -153,12 +155,12 @@ fn batches(sizes: &[u64], room: u64) -> Result<Vec<Range<usize>>, Problem> {
 /// Restores the latest recoverable point of the continuous backup into `scratch`, and checks it
 /// with temporary brokers. `program` starts a broker with `-c FILE`.
 pub fn run(
-    control: &Control,
-    (store, identities): (Store, Identities),
+    control: &TaskHandle,
+    (store, identities): (Store, DecryptionKeys),
     scratch: &Path,
     program: Option<&Path>,
 ) -> Result<String, Problem> {
-    let recording = Recording::read(control, store, identities, i64::MIN, "")?;
+    let recording = ContinuousBackup::read(control, store, identities, i64::MIN, "")?;
     let point = recording.end_of(control, None)?;
     let plan = recording.verify(control, point)?;
     if plan.groups.iter().all(|group| group.log.is_empty()) {
@@ -230,7 +232,11 @@ fn free_port() -> std::io::Result<u16> {
 }
 
 impl TemporaryBroker {
-    fn start(home: &Path, plan: &GroupPlan, program: Option<&Path>) -> std::io::Result<Self> {
+    fn start(
+        home: &Path,
+        plan: &BrokerGroupRestorePlan,
+        program: Option<&Path>,
+    ) -> std::io::Result<Self> {
         let port = free_port()?;
         let (store, size) = (home.join("store"), plan.file_size);
         // Run the temporary broker as a replica. It then delivers no timer messages, so its queues
@@ -281,9 +287,9 @@ impl Drop for TemporaryBroker {
 
 /// Waits for a broker, and checks that it serves exactly the restored messages of every queue.
 fn compare(
-    control: &Control,
+    control: &TaskHandle,
     broker: &mut TemporaryBroker,
-    plan: &GroupPlan,
+    plan: &BrokerGroupRestorePlan,
     ledger: &MessageCounts,
 ) -> Result<(), Problem> {
     let failed = |why: String| {
@@ -293,7 +299,7 @@ fn compare(
             "check its image and memory; if they are right, report this midships bug",
         )
     };
-    let (runtime, brokers): (_, Brokers) = (
+    let (runtime, brokers): (_, BrokerEndpoints) = (
         fill::runtime()?,
         PlaintextBrokers(vec![vec![broker.address.clone()]]).brokers()?,
     );

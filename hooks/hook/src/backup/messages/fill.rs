@@ -5,11 +5,14 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use indicatif::HumanBytes;
-use midships_backup_brokers::messages::{GroupPlan, MessageCounts, Plan, Point, Recording, Tables};
+use midships_backup_brokers::messages::{
+    BrokerGroupRestorePlan, BrokerStateTables, ContinuousBackup, MessageCounts, MessageRestorePlan,
+    RestoreTime,
+};
 use midships_backup_redis::continuous::point::RecoveryTarget;
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 use midships_questions_releases::long_stop;
 use serde_json::Value;
 
@@ -38,10 +41,10 @@ pub fn latest_time(moment: &RecoveryTarget) -> i64 {
 }
 
 pub fn resolve(
-    control: &Control,
-    recording: &Recording,
+    control: &TaskHandle,
+    recording: &ContinuousBackup,
     moment: &RecoveryTarget,
-) -> Result<Point, Problem> {
+) -> Result<RestoreTime, Problem> {
     match moment {
         RecoveryTarget::Latest => recording.latest(control),
         RecoveryTarget::EndOf(id) => recording.end_of(control, Some(id)),
@@ -56,7 +59,7 @@ pub fn resolve(
 
 /// The disk space in bytes that a group's store needs. The queues and the index add about a tenth
 /// to the commit log.
-pub fn room_for(group: &GroupPlan) -> u64 {
+pub fn room_for(group: &BrokerGroupRestorePlan) -> u64 {
     (group.log.end - group.log.start) / 10 * 11
 }
 
@@ -64,7 +67,7 @@ pub fn room_for(group: &GroupPlan) -> u64 {
 pub struct BrokerGroupDestination<'a> {
     pub places: Vec<StoreLocation<'a>>,
     /// The metadata tables that the group has before the restore.
-    pub tables: Tables,
+    pub tables: BrokerStateTables,
     /// How long the group's brokers keep a commit log file, if that is known.
     pub retention: Option<Duration>,
 }
@@ -79,11 +82,11 @@ struct LogBuffer {
 
 /// Writes the broker stores of a restore plan to the staging directories of their targets.
 pub struct StoreWriter<'a> {
-    pub control: &'a Control,
+    pub control: &'a TaskHandle,
     pub runtime: &'a Runtime,
-    pub plan: &'a Plan<'a>,
+    pub plan: &'a MessageRestorePlan<'a>,
     pub targets: &'a [BrokerGroupDestination<'a>],
-    pub point: Point,
+    pub point: RestoreTime,
 }
 
 impl StoreWriter<'_> {
@@ -240,7 +243,7 @@ impl StoreWriter<'_> {
     /// Writes the buffered commit log bytes that fill whole blocks or complete a commit log file.
     /// If `is_last`, also writes the remaining bytes.
     fn flush(&self, number: usize, pending: &mut LogBuffer, is_last: bool) -> Result<(), Problem> {
-        let GroupPlan { file_size, .. } = self.plan.groups[number];
+        let BrokerGroupRestorePlan { file_size, .. } = self.plan.groups[number];
         loop {
             let (within, available) = (pending.position % file_size, pending.bytes.len() as u64);
             let length = match file_size - within {

@@ -8,14 +8,17 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
-use midships_backup::metadata::{Document, Metadata};
-use midships_backup_brokers::messages::{BrokerStatus, Brokers, GroupPlan, Plan, Point, Recording};
-use midships_backup_brokers::rocketmq::Rocketmq;
+use midships_backup::metadata::{MetadataBackupProvider, MetadataFile};
+use midships_backup_brokers::messages::{
+    BrokerEndpoints, BrokerGroupRestorePlan, BrokerStatus, ContinuousBackup, MessageRestorePlan,
+    RestoreTime,
+};
+use midships_backup_brokers::rocketmq::RocketmqMetadataClient;
 use midships_backup_redis::continuous::point::RecoveryTarget;
 use midships_client_kubernetes::{Answer, Client, Query};
 use midships_client_rocketmq::Request;
 use midships_engine::step::Problem;
-use midships_engine::task::{Control, Task};
+use midships_engine::task::{TaskHandle, TaskOptions};
 use midships_operations_rocketmq::view::{OPEN, PERMISSION_SETTING, READ_ONLY};
 use serde::{Deserialize, Serialize};
 
@@ -32,7 +35,7 @@ use crate::kubernetes::admission;
 use crate::kubernetes::connection::Runtime;
 use crate::output::failure::Failure;
 
-const TASK: Task = Task {
+const TASK: TaskOptions = TaskOptions {
     name: "restore_messages",
     yields: false,
     log: note,
@@ -49,7 +52,7 @@ const NEW_RELEASE: &str = "restore into a new release, and start its clients aft
 struct MessageRestoreCheckpoint {
     /// The command-line flags with which the user can request the same restore again.
     request: String,
-    point: Option<Point>,
+    point: Option<RestoreTime>,
     /// The Job that has chosen `point`.
     resolved_by: Option<String>,
     staged: Option<StagedStores>,
@@ -60,7 +63,7 @@ struct MessageRestoreCheckpoint {
 impl MessageRestoreCheckpoint {
     /// The restore point that `job` must reuse, if any. A new Job resolves the requested time
     /// again, unless brokers may already have loaded the earlier point.
-    fn point_for(&self, job: Option<&String>) -> Option<Point> {
+    fn point_for(&self, job: Option<&String>) -> Option<RestoreTime> {
         let is_retry = job.is_some() && self.resolved_by.as_ref() == job;
         self.point.filter(|_| is_retry || self.staged.is_some())
     }
@@ -77,13 +80,13 @@ struct StagedStores {
 }
 
 struct RestoreJob<'a> {
-    control: &'a Control,
+    control: &'a TaskHandle,
     runtime: Runtime,
     release: &'a ReleaseHandle,
     kubernetes: Client,
-    brokers: Brokers,
-    metadata: Rocketmq,
-    recording: Recording,
+    brokers: BrokerEndpoints,
+    metadata: RocketmqMetadataClient,
+    recording: ContinuousBackup,
 }
 
 pub fn run(
@@ -124,7 +127,7 @@ pub fn run(
         );
         let (time, target) = (fill::latest_time(moment), release.installation()?);
         let mut recording =
-            Recording::read(control, store.child(&from), identities, time, &target)?;
+            ContinuousBackup::read(control, store.child(&from), identities, time, &target)?;
         runtime.block_on(recording.omit_tests_of(&brokers));
         let job = RestoreJob {
             control,
@@ -140,7 +143,7 @@ pub fn run(
     })
 }
 
-fn not_empty(member: &BrokerStatus, earlier: Option<Point>) -> Problem {
+fn not_empty(member: &BrokerStatus, earlier: Option<RestoreTime>) -> Problem {
     match earlier {
         Some(point) => Problem::new(
             &member.address,
@@ -158,7 +161,10 @@ fn not_empty(member: &BrokerStatus, earlier: Option<Point>) -> Problem {
     }
 }
 
-fn require_fit(plan: &[GroupPlan], groups: &[Vec<BrokerStatus>]) -> Result<(), Problem> {
+fn require_fit(
+    plan: &[BrokerGroupRestorePlan],
+    groups: &[Vec<BrokerStatus>],
+) -> Result<(), Problem> {
     if plan.len() != groups.len() {
         let why = format!(
             "the recording has {} broker groups at that time, but this release has {}",
@@ -231,7 +237,7 @@ impl RestoreJob<'_> {
             .map_or_else(|| fill::resolve(self.control, &self.recording, moment), Ok)?;
         let accounts = self.recording.accounts(self.control, point)?;
         let accounts = accounts.map(|text| {
-            [Document {
+            [MetadataFile {
                 name: "accounts.json".to_owned(),
                 content: text.into_bytes(),
                 items: 0,
@@ -299,7 +305,10 @@ impl RestoreJob<'_> {
     /// Returns the brokers of each group. Fails if a broker does not respond or already has a
     /// client's message. `earlier` is the restore point of a finished restore, for the error
     /// message.
-    fn empty_groups(&self, earlier: Option<Point>) -> Result<Vec<Vec<BrokerStatus>>, Problem> {
+    fn empty_groups(
+        &self,
+        earlier: Option<RestoreTime>,
+    ) -> Result<Vec<Vec<BrokerStatus>>, Problem> {
         let groups: Vec<Vec<_>> = self
             .members()
             .into_iter()
@@ -359,8 +368,8 @@ impl RestoreJob<'_> {
 
     fn stage(
         &self,
-        plan: &Plan<'_>,
-        point: Point,
+        plan: &MessageRestorePlan<'_>,
+        point: RestoreTime,
         state: &MessageRestoreCheckpoint,
     ) -> Result<StagedStores, Problem> {
         let mut targets = Vec::new();
@@ -462,7 +471,7 @@ impl RestoreJob<'_> {
     }
 
     /// Returns a problem if a broker does not serve every restored message.
-    fn find_difference(&self, plan: &Plan<'_>) -> Result<Option<Problem>, Problem> {
+    fn find_difference(&self, plan: &MessageRestorePlan<'_>) -> Result<Option<Problem>, Problem> {
         self.control
             .begin("comparing the queues of each broker with the recording", 0);
         for (group, addresses) in plan.groups.iter().zip(&self.brokers.groups) {

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use midships_backup::waiting::locked;
-use midships_backup_brokers::messages::{BrokerDiscovery, Brokers};
+use midships_backup_brokers::messages::{BrokerDiscovery, BrokerEndpoints};
 use midships_client_rocketmq::{Client, Timeouts};
 use midships_engine::step::Problem;
 
@@ -78,7 +78,7 @@ impl<'a> ReleaseBrokers<'a> {
 }
 
 impl BrokerDiscovery for ReleaseBrokers<'_> {
-    fn brokers(&self) -> Result<Brokers, Problem> {
+    fn brokers(&self) -> Result<BrokerEndpoints, Problem> {
         let brokers = backup::brokers(&locked(&self.file), self.access)?;
         let problem = locked(&self.failure).clone();
         match problem {
@@ -97,8 +97,8 @@ impl BrokerDiscovery for ReleaseBrokers<'_> {
 pub struct PlaintextBrokers(pub Vec<Vec<String>>);
 
 impl BrokerDiscovery for PlaintextBrokers {
-    fn brokers(&self) -> Result<Brokers, Problem> {
-        Ok(Brokers::new(
+    fn brokers(&self) -> Result<BrokerEndpoints, Problem> {
+        Ok(BrokerEndpoints::new(
             Client::reusing_connections(Timeouts::default()),
             self.0.clone(),
         ))

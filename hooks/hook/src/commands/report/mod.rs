@@ -11,7 +11,7 @@ use clap::Args;
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::version::Info;
 use midships_questions_releases::logs::secrets;
-use midships_questions_releases::{Api, Refusal, ReleaseRef};
+use midships_questions_releases::{Api, ReleaseRef, UserFacingError};
 use serde_json::json;
 
 use self::archive::Archive;
@@ -54,7 +54,7 @@ pub fn report(arguments: &ReportArguments) -> Exit {
                 // Delete the truncated archive. Ignore a failure to do so, and report the write
                 // error.
                 let _ = fs::remove_file(path);
-                Refusal::conflict(format!("cannot write {shown}: {error}"))
+                UserFacingError::conflict(format!("cannot write {shown}: {error}"))
             })?;
         log::say(&format!("wrote {shown}"));
         if missing > 0 {

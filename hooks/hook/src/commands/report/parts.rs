@@ -8,7 +8,7 @@ use futures::{StreamExt, stream};
 use midships_answers::QueryResult;
 use midships_client_kubernetes::logs::ContainerLog;
 use midships_client_kubernetes::resources::ListParams;
-use midships_client_kubernetes::{Resources, Store};
+use midships_client_kubernetes::{JournalAndLeaseStore, ResourceApi};
 use midships_engine::journal;
 use midships_questions_releases::api::path;
 use midships_questions_releases::details::{CLUSTER, pods_of};
@@ -16,7 +16,7 @@ use midships_questions_releases::doctor::examine;
 use midships_questions_releases::logs::Redactor;
 use midships_questions_releases::logs::saved::SavedLogs;
 use midships_questions_releases::releases::full_names;
-use midships_questions_releases::{Refusal, ReleaseRef};
+use midships_questions_releases::{ReleaseRef, UserFacingError};
 use serde_json::Value;
 
 use super::archive::Archive;
@@ -74,8 +74,8 @@ async fn items(
     place: &ReleaseRef,
     (group, kind): (&str, &str),
     labels: &str,
-) -> Result<Vec<Value>, Refusal> {
-    let objects = Resources::at(api, &path(group, Some(&place.namespace), kind), kind);
+) -> Result<Vec<Value>, UserFacingError> {
+    let objects = ResourceApi::at(api, &path(group, Some(&place.namespace), kind), kind);
     objects
         .select(ListParams::default().labels(labels), Some)
         .await
@@ -169,7 +169,8 @@ async fn journals(
 ) -> io::Result<()> {
     for section in ["", GUARD_JOURNAL, RESTORE_JOURNAL, COPIES_JOURNAL] {
         let name = format!("journal.{section}txt");
-        let mut store = Store::new(api.client.clone(), &place.full_name).section(section);
+        let mut store =
+            JournalAndLeaseStore::new(api.client.clone(), &place.full_name).section(section);
         let read = store.read_journal().await;
         let Some(stored) = archive.known(&name, read.map_err(|fault| unread("journal", &fault)))
         else {

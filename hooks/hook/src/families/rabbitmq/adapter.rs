@@ -9,11 +9,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use midships_client_kubernetes::{self as kubernetes, Client};
-use midships_engine::step::{Problem, Unanswered};
+use midships_engine::step::{Problem, RequestFailure};
 use midships_engine::world::CommandFault;
-use midships_operations_rabbitmq::cli::Cli;
+use midships_operations_rabbitmq::cli::CliCommand;
 use midships_operations_rabbitmq::{
-    Answer, Command, CommandActivity, Inspection, PodCommand, PodQuery, Query,
+    AdditionalPodQuery, Answer, Command, CommandActivity, PodCommand, PodQuery, Query,
 };
 
 use super::nodes::NodeClient;
@@ -24,7 +24,7 @@ use crate::engine::log_saver::pods_removed_by;
 /// How long the result of a slow read is reused, so that one observation can combine several of them.
 const SLOW_READ_LIFETIME: Duration = Duration::from_secs(15);
 
-type SlowRequest<T> = BackgroundRequest<Result<T, Unanswered>>;
+type SlowRequest<T> = BackgroundRequest<Result<T, RequestFailure>>;
 
 /// The engine adapter for a RabbitMQ release.
 #[derive(Debug)]
@@ -33,13 +33,13 @@ pub struct RabbitmqAdapter {
     slow_reads: RefCell<BTreeMap<(u32, PodQuery), SlowRequest<Answer>>>,
     slow_write: RefCell<Option<SlowRequest<()>>>,
     /// The failure of a slow write, which is reported in place of the next attempt.
-    late_failure: RefCell<Option<Unanswered>>,
+    late_failure: RefCell<Option<RequestFailure>>,
     rebalances: Cell<u32>,
     access_attempts: RefCell<Vec<String>>,
 }
 
-fn about(nodes: &NodeClient, ordinal: u32, why: String) -> Unanswered {
-    Unanswered {
+fn about(nodes: &NodeClient, ordinal: u32, why: String) -> RequestFailure {
+    RequestFailure {
         object: format!("pod {}", nodes.names.pod(ordinal)),
         why,
     }
@@ -75,7 +75,7 @@ impl RabbitmqAdapter {
         kubernetes: &Client,
         ordinal: u32,
         read: &PodQuery,
-    ) -> Result<Answer, Unanswered> {
+    ) -> Result<Answer, RequestFailure> {
         let key = (ordinal, read.clone());
         self.slow_reads
             .borrow_mut()
@@ -101,7 +101,7 @@ impl RabbitmqAdapter {
         kubernetes: &Client,
         ordinal: u32,
         writes: Vec<PodCommand>,
-    ) -> Result<(), Unanswered> {
+    ) -> Result<(), RequestFailure> {
         if let Some(failure) = self.late_failure.take() {
             return Err(failure);
         }
@@ -112,7 +112,7 @@ impl RabbitmqAdapter {
         }
         self.rebalances
             .set(self.rebalances.get() + u32::from(writes.contains(&PodCommand::Rebalance)));
-        if writes.contains(&PodCommand::Cli(Cli::RestoreAccess)) {
+        if writes.contains(&PodCommand::Cli(CliCommand::RestoreAccess)) {
             self.access_attempts
                 .borrow_mut()
                 .push(self.nodes.names.pod(ordinal));
@@ -136,9 +136,9 @@ impl Adapter for RabbitmqAdapter {
     type Answer = Answer;
     type Command = Command;
 
-    async fn ask(&self, kubernetes: &Client, query: &Query) -> Result<Answer, Unanswered> {
+    async fn ask(&self, kubernetes: &Client, query: &Query) -> Result<Answer, RequestFailure> {
         let answer = match query {
-            Query::Pod(_, PodQuery::Inspect(Inspection::AccessAttempts)) => {
+            Query::Pod(_, PodQuery::Inspect(AdditionalPodQuery::AccessAttempts)) => {
                 Ok(Answer::Names(self.access_attempts.borrow().clone()))
             }
             Query::Pod(ordinal, read) => return self.read(kubernetes, *ordinal, read).await,

@@ -13,16 +13,18 @@ use axum::{Json, Router};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use http::{HeaderMap, StatusCode, header};
-use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_client_rabbitmq::{Client, Error, INTERNAL_USER, passwords};
 use midships_engine::journal::hash;
 use midships_model::rabbitmq::version::Version;
 use midships_model::rabbitmq::{AGENT_PORT, MANAGEMENT_PORT, MAX_REPLICAS};
-use midships_operations_rabbitmq::agent::{AgentInstruction, Mode, Record, Report, Role, Server};
+use midships_operations_rabbitmq::agent::{
+    AgentInstruction, AgentReport, MembershipState, NodeMode, ServerView, VolumeRecord,
+};
 use midships_operations_rabbitmq::cli::ACCESS_FILE;
-use midships_operations_rabbitmq::formation::{Decision, FormationInputs};
+use midships_operations_rabbitmq::formation::{FormationDecision, FormationInputs};
 use midships_operations_rabbitmq::topology::full_access;
-use midships_operations_rabbitmq::{Names, compatibility};
+use midships_operations_rabbitmq::{NodeNames, compatibility};
 use secrecy::{ExposeSecret, SecretString};
 use serde_json::json;
 use tokio::net::TcpListener;
@@ -52,7 +54,7 @@ type ErrorResponse = (StatusCode, String);
 /// Runs until the pod terminates.
 pub fn run() -> Exit {
     let node = std::env::var("RABBITMQ_NODENAME").unwrap_or_default();
-    let Some((names, ordinal)) = Names::parse(&node) else {
+    let Some((names, ordinal)) = NodeNames::parse(&node) else {
         log::complain("RABBITMQ_NODENAME must have the form rabbit@STATEFULSET-ORDINAL.DOMAIN");
         return Exit::Usage;
     };
@@ -76,7 +78,7 @@ pub fn run() -> Exit {
     }
 }
 
-async fn serve(names: Names, ordinal: u32) -> io::Result<()> {
+async fn serve(names: NodeNames, ordinal: u32) -> io::Result<()> {
     let volume = SharedVolumes {
         data: "/var/lib/rabbitmq".into(),
         run: "/run/midships".into(),
@@ -124,7 +126,7 @@ async fn ready(State(agent): State<Arc<Agent>>) -> (StatusCode, String) {
 async fn report(
     State(agent): State<Arc<Agent>>,
     headers: HeaderMap,
-) -> Result<Json<Report>, ErrorResponse> {
+) -> Result<Json<AgentReport>, ErrorResponse> {
     authenticate(&headers)?;
     agent
         .report()
@@ -179,7 +181,7 @@ fn client(timeout: Duration) -> io::Result<Client> {
 
 #[derive(Default)]
 struct AgentState {
-    record: Record,
+    record: VolumeRecord,
     status: String,
     is_ready: bool,
     has_administrator: bool,
@@ -189,7 +191,7 @@ struct AgentState {
 }
 
 struct Agent {
-    names: Names,
+    names: NodeNames,
     ordinal: u32,
     volume: SharedVolumes,
     state: Mutex<AgentState>,
@@ -208,7 +210,7 @@ impl Agent {
             .unwrap_or_default()
     }
 
-    fn update(&self, change: impl FnOnce(&mut Record)) -> io::Result<()> {
+    fn update(&self, change: impl FnOnce(&mut VolumeRecord)) -> io::Result<()> {
         let mut state = self.state();
         let mut record = state.record.clone();
         change(&mut record);
@@ -230,19 +232,22 @@ impl Agent {
 
     /// Queries the local server. On the founding node, it also creates the administrator before any
     /// other node can see that server, and so before any pod is ready.
-    async fn local_server(&self) -> io::Result<Result<Server, Error>> {
+    async fn local_server(&self) -> io::Result<Result<ServerView, Error>> {
         let (client, address) = (
             client(SERVER_TIMEOUT)?,
             format!("127.0.0.1:{MANAGEMENT_PORT}"),
         );
         let server = nodes::server(&client, &address).await;
-        let is_founding = self.state().record.role == Role::Founding;
+        let is_founding = self.state().record.role == MembershipState::Founding;
         if server.is_ok() && is_founding && !self.state().has_administrator {
             let (name, mut user) = (setting("username")?, json!({"tags": ["administrator"]}));
             passwords::set(&mut user, &secret(ADMIN_PASSWORD)?);
             for (id, fields) in [
-                (Id::User(name.clone()), user),
-                (Id::Permission("/".to_owned(), name), full_access()),
+                (DefinitionId::User(name.clone()), user),
+                (
+                    DefinitionId::Permission("/".to_owned(), name),
+                    full_access(),
+                ),
             ] {
                 client
                     .declare(&address, &id, &fields)
@@ -254,7 +259,7 @@ impl Agent {
         Ok(server)
     }
 
-    async fn report(&self) -> io::Result<Report> {
+    async fn report(&self) -> io::Result<AgentReport> {
         let is_started = self.volume.is_started();
         let response = if is_started {
             Some(self.local_server().await?)
@@ -283,7 +288,7 @@ impl Agent {
             self.announce(&format!("cannot write to the data volume: {error}"));
         }
         let state = self.state();
-        Ok(Report {
+        Ok(AgentReport {
             ordinal: self.ordinal,
             record: state.record.clone(),
             server,
@@ -297,7 +302,7 @@ impl Agent {
 
     /// Collects the reports of the other agents. It includes the ordinals above `replicas`, which a
     /// scale-in may not have removed yet.
-    async fn peers(&self, timeout: Duration) -> io::Result<BTreeMap<u32, Report>> {
+    async fn peers(&self, timeout: Duration) -> io::Result<BTreeMap<u32, AgentReport>> {
         let client = &client(timeout)?;
         let requests = (0..MAX_REPLICAS)
             .filter(|other| *other != self.ordinal)
@@ -323,7 +328,7 @@ impl Agent {
     async fn reconcile(&self) -> io::Result<()> {
         self.update(|record| {
             if self.volume.is_wiped(record) {
-                record.role = Role::Removed;
+                record.role = MembershipState::Removed;
             }
         })?;
         if self
@@ -334,23 +339,25 @@ impl Agent {
             return Ok(());
         }
         let own = self.report().await?;
-        let Record {
+        let VolumeRecord {
             role,
             mode,
             restart,
             ..
         } = own.record;
-        let is_healthy = role == Role::Member
-            && mode == Mode::Normal
-            && own.established().is_some_and(Server::has_majority);
+        let is_healthy = role == MembershipState::Member
+            && mode == NodeMode::Normal
+            && own.established().is_some_and(ServerView::has_majority);
         let is_settled = is_healthy && self.state().is_ready;
         let peers = match role {
             _ if restart => BTreeMap::new(),
-            Role::Founding => BTreeMap::new(),
+            MembershipState::Founding => BTreeMap::new(),
             // Even a healthy member queries its peers, because its server is not notified if the
             // cluster forgot it while it was unreachable.
-            Role::Member => self.peers(MEMBER_TIMEOUT).await?,
-            Role::Blank | Role::Joining | Role::Removed => self.peers(READ_TIMEOUT).await?,
+            MembershipState::Member => self.peers(MEMBER_TIMEOUT).await?,
+            MembershipState::Blank | MembershipState::Joining | MembershipState::Removed => {
+                self.peers(READ_TIMEOUT).await?
+            }
         };
         if self.state().record != own.record {
             // The membership record changed while the peers were queried, so these observations are
@@ -370,9 +377,9 @@ impl Agent {
         }
         .decide();
         let decision = self.guard(decision, &own);
-        self.state().is_ready = decision == Decision::Serve;
-        self.state().idle_until =
-            (is_settled && decision == Decision::Serve).then(|| Instant::now() + IDLE_INTERVAL);
+        self.state().is_ready = decision == FormationDecision::Serve;
+        self.state().idle_until = (is_settled && decision == FormationDecision::Serve)
+            .then(|| Instant::now() + IDLE_INTERVAL);
         self.apply(decision, &own)
     }
 
@@ -381,7 +388,7 @@ impl Agent {
         Version::of(&self.volume.image_version().ok()?)
     }
 
-    fn guard(&self, decision: Decision, own: &Report) -> Decision {
+    fn guard(&self, decision: FormationDecision, own: &AgentReport) -> FormationDecision {
         // Skip the version check if the data and the image both have an unsupported RabbitMQ
         // release series. Two such versions cannot be compared, and the node must be able to
         // restart on its own data.
@@ -406,7 +413,7 @@ impl Agent {
         compatibility::guard(decision, own, image, flags.as_deref())
     }
 
-    fn start(&self, record: &Record, status: &str) -> io::Result<()> {
+    fn start(&self, record: &VolumeRecord, status: &str) -> io::Result<()> {
         if !self.volume.is_started() {
             self.volume.complete_cookie(&secret(COOKIE)?)?;
             self.volume.start(record, &secret(HOOK_PASSWORD)?)?;
@@ -415,23 +422,25 @@ impl Agent {
         Ok(())
     }
 
-    fn apply(&self, decision: Decision, own: &Report) -> io::Result<()> {
+    fn apply(&self, decision: FormationDecision, own: &AgentReport) -> io::Result<()> {
         match decision {
-            Decision::Serve if own.server.is_some() => {
+            FormationDecision::Serve if own.server.is_some() => {
                 self.start(&own.record, "serving as a cluster member")
             }
-            Decision::Serve => self.start(
+            FormationDecision::Serve => self.start(
                 &own.record,
                 "the server is starting or waiting for its peers",
             ),
-            Decision::Run(status) => self.start(&own.record, status),
-            Decision::Become(role) => self.update(|record| record.role = role),
-            Decision::Hold(status) => self.volume.stop().map(|_| self.announce(&status)),
-            Decision::Initialize(_) | Decision::Restart if !self.volume.stop()? => {
+            FormationDecision::Run(status) => self.start(&own.record, status),
+            FormationDecision::Become(role) => self.update(|record| record.role = role),
+            FormationDecision::Hold(status) => self.volume.stop().map(|_| self.announce(&status)),
+            FormationDecision::Initialize(_) | FormationDecision::Restart
+                if !self.volume.stop()? =>
+            {
                 self.announce("stopping the server");
                 Ok(())
             }
-            Decision::Initialize(fresh) => {
+            FormationDecision::Initialize(fresh) => {
                 if let Some(path) = self.volume.set_aside()? {
                     self.announce(&format!(
                         "moved this node's former data to {}; delete it to free the space",
@@ -443,7 +452,7 @@ impl Agent {
                 self.update(|record| record.clone_from(&fresh))?;
                 self.start(&fresh, "starting the server with an empty data directory")
             }
-            Decision::Restart => {
+            FormationDecision::Restart => {
                 let cookie = secret(COOKIE)?;
                 if own.record.next_cookie == Some(cookie_digest(&cookie)) {
                     self.volume.set_cookie(&cookie)?;

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use midships_backup_brokers::rabbitmq::Rabbitmq;
+use midships_backup_brokers::rabbitmq::RabbitmqDefinitionsClient;
 use midships_client_rabbitmq::{Client, INTERNAL_USER};
 use midships_engine::step::Problem;
 use midships_model::rabbitmq::{self, MANAGEMENT_PORT};
-use midships_operations_rabbitmq::Desired;
+use midships_operations_rabbitmq::DesiredRelease;
 
 use super::credentials::{self, HOOK_PASSWORD};
 use crate::backup::subject::BackupOrRestoreServers;
@@ -30,7 +30,7 @@ pub(super) fn release(
     file: &rabbitmq::Desired,
     access: &SecretMounts,
     timeout: Duration,
-) -> Result<Rabbitmq, Problem> {
+) -> Result<RabbitmqDefinitionsClient, Problem> {
     let password =
         credentials::read(credentials::directory(access), HOOK_PASSWORD).map_err(|error| {
             Problem::new(
@@ -41,8 +41,8 @@ pub(super) fn release(
         })?;
     let client = Client::new(INTERNAL_USER, password, timeout)
         .map_err(|error| Problem::new("RabbitMQ client", error, "retry"))?;
-    let names = Desired::new(file, None, String::new()).names;
-    Ok(Rabbitmq {
+    let names = DesiredRelease::new(file, None, String::new()).names;
+    Ok(RabbitmqDefinitionsClient {
         client,
         addresses: (0..file.values.replicas)
             .map(|ordinal| names.address(ordinal, MANAGEMENT_PORT))

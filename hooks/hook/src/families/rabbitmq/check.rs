@@ -1,9 +1,9 @@
 //! `rabbitmq-check`: the `helm test` check. It queries every node and sends a message through each.
 
-use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_client_rabbitmq::{Client, Error, INTERNAL_USER};
 use midships_model::rabbitmq::MANAGEMENT_PORT;
-use midships_operations_rabbitmq::{Desired, Names, health};
+use midships_operations_rabbitmq::{DesiredRelease, NodeNames, health};
 use serde_json::json;
 
 use super::credentials::{self, HOOK_PASSWORD};
@@ -31,7 +31,7 @@ pub fn run(arguments: &JobInput) -> Exit {
 }
 
 fn check(arguments: &JobInput) -> Result<(), Box<dyn std::error::Error>> {
-    let Desired { names, values, .. } = Desired::new(
+    let DesiredRelease { names, values, .. } = DesiredRelease::new(
         &DesiredFile::read(&arguments.desired)?.typed()?,
         None,
         String::new(),
@@ -67,7 +67,7 @@ fn check(arguments: &JobInput) -> Result<(), Box<dyn std::error::Error>> {
 
 struct HealthCheck {
     client: Client,
-    names: Names,
+    names: NodeNames,
     replicas: u32,
 }
 
@@ -87,7 +87,7 @@ impl HealthCheck {
 
     async fn deliver(&self) -> Result<(), Error> {
         let queue = format!("midships-test-{}", jiff::Timestamp::now().as_millisecond());
-        let id = Id::Queue("/".to_owned(), queue.clone());
+        let id = DefinitionId::Queue("/".to_owned(), queue.clone());
         // The queue expires by itself if this process is killed.
         let fields =
             json!({"durable": true, "arguments": {"x-queue-type": "quorum", "x-expires": 600_000}});

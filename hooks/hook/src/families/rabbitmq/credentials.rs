@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::{fs, io};
 
-use midships_client_rabbitmq::definitions::Id;
-use midships_client_rabbitmq::export::Export;
+use midships_client_rabbitmq::definitions::DefinitionId;
+use midships_client_rabbitmq::export::DefinitionsExport;
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
 use midships_model::rabbitmq::Desired;
@@ -59,7 +59,7 @@ struct MountedKey {
     key: String,
     file: String,
     /// The definition that this key belongs to, and the part of it that the key provides.
-    owner: Option<(Id, &'static str)>,
+    owner: Option<(DefinitionId, &'static str)>,
 }
 
 impl MountedKey {
@@ -91,7 +91,7 @@ impl MountedKey {
             None,
         );
         let (admin, cookie, topology) = (&values.authentication, &values.cookie, &values.topology);
-        let user = |name: &String| Some((Id::User(name.clone()), WHOLE));
+        let user = |name: &String| Some((DefinitionId::User(name.clone()), WHOLE));
         for (group, source, (name, key), file, owner) in [
             (
                 "cookie",
@@ -128,7 +128,10 @@ impl MountedKey {
         for (index, one) in topology.federation_upstreams.iter().enumerate() {
             let field = format!("topology.federationUpstreams[{index}].secretName");
             let file = format!("upstream-{index}");
-            let owner = Some((Id::Upstream(one.vhost.clone(), one.name.clone()), URI));
+            let owner = Some((
+                DefinitionId::Upstream(one.vhost.clone(), one.name.clone()),
+                URI,
+            ));
             add(&field, &one.secret_name, &one.secret_key, &file, owner);
         }
         for (index, one) in topology.shovels.iter().enumerate() {
@@ -139,7 +142,10 @@ impl MountedKey {
                 ("destination", DESTINATION_URI, destination),
             ] {
                 let field = format!("topology.shovels[{index}].{side}SecretName");
-                let owner = Some((Id::Shovel(one.vhost.clone(), one.name.clone()), part));
+                let owner = Some((
+                    DefinitionId::Shovel(one.vhost.clone(), one.name.clone()),
+                    part,
+                ));
                 add(&field, name, key, &format!("{side}-{index}"), owner);
             }
         }
@@ -148,7 +154,7 @@ impl MountedKey {
             ("topology.definitions.secretName", &file.secret_name),
             ("topology.definitions.configMapName", &file.config_map_name),
         ] {
-            let owner = Some((Id::Parameter(IMPORTED.to_owned()), WHOLE));
+            let owner = Some((DefinitionId::Parameter(IMPORTED.to_owned()), WHOLE));
             add(field, name, &file.key, DEFINITIONS, owner);
         }
         sources
@@ -163,10 +169,12 @@ impl MountedKey {
             for example with `kubectl create secret generic --from-literal`";
         let trimmed = text.trim_end();
         if self.file == DEFINITIONS {
-            Export::parse(text.as_bytes()).is_err().then_some((
-                "is not a JSON object with definitions",
-                "store a file in the format of `rabbitmqctl export_definitions`",
-            ))
+            DefinitionsExport::parse(text.as_bytes())
+                .is_err()
+                .then_some((
+                    "is not a JSON object with definitions",
+                    "store a file in the format of `rabbitmqctl export_definitions`",
+                ))
         } else if trimmed.is_empty() {
             Some(("is empty", ONE_LINE))
         } else if self.file == COOKIE {
@@ -176,7 +184,10 @@ impl MountedKey {
                 "is not a valid Erlang cookie",
                 "store at most 255 printable ASCII characters without spaces",
             ))
-        } else if matches!(self.owner, Some((Id::Upstream(..) | Id::Shovel(..), _))) {
+        } else if matches!(
+            self.owner,
+            Some((DefinitionId::Upstream(..) | DefinitionId::Shovel(..), _))
+        ) {
             let is_valid = text
                 .split_whitespace()
                 .all(|uri| uri.starts_with("amqp://") || uri.starts_with("amqps://"));
@@ -248,7 +259,7 @@ pub struct Credentials {
     pub cookie_digest: String,
     pub administrator: String,
     pub passwordless: BTreeSet<String>,
-    declared: BTreeMap<(Id, &'static str), SecretString>,
+    declared: BTreeMap<(DefinitionId, &'static str), SecretString>,
 }
 
 impl Credentials {
@@ -277,7 +288,7 @@ impl Credentials {
     }
 
     /// The secret part of a declared definition.
-    pub fn get(&self, id: &Id, part: &'static str) -> Option<&SecretString> {
+    pub fn get(&self, id: &DefinitionId, part: &'static str) -> Option<&SecretString> {
         self.declared.get(&(id.clone(), part))
     }
 }

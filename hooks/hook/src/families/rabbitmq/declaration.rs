@@ -1,7 +1,7 @@
 //! Adds secrets to the definitions that are sent to a node, and removes them from those that are read.
 
-use midships_client_rabbitmq::definitions::{Definitions, Id};
-use midships_client_rabbitmq::export::{Export, without_uris};
+use midships_client_rabbitmq::definitions::{DefinitionId, Definitions};
+use midships_client_rabbitmq::export::{DefinitionsExport, without_uris};
 use midships_client_rabbitmq::{Client, Error, INTERNAL_USER, passwords, portability};
 use midships_engine::journal::hash;
 use midships_operations_rabbitmq::topology::MATCHES_SECRET;
@@ -15,10 +15,10 @@ use crate::output::log;
 
 /// The URIs of a shovel or federation upstream, by key. If a shovel's source or destination has no
 /// Secret, its URI points to the shovel's own virtual host.
-fn uris(credentials: &Credentials, id: &Id) -> Vec<(&'static str, Value)> {
+fn uris(credentials: &Credentials, id: &DefinitionId) -> Vec<(&'static str, Value)> {
     let (vhost, keys) = match id {
-        Id::Upstream(vhost, _) => (vhost, &[URI][..]),
-        Id::Shovel(vhost, _) => (vhost, &[SOURCE_URI, DESTINATION_URI][..]),
+        DefinitionId::Upstream(vhost, _) => (vhost, &[URI][..]),
+        DefinitionId::Shovel(vhost, _) => (vhost, &[SOURCE_URI, DESTINATION_URI][..]),
         _ => return Vec::new(),
     };
     let local = format!("amqp:///{}", utf8_percent_encode(vhost, NON_ALPHANUMERIC));
@@ -38,16 +38,16 @@ fn uris(credentials: &Credentials, id: &Id) -> Vec<(&'static str, Value)> {
 pub fn without_secrets(credentials: &Credentials, mut definitions: Definitions) -> Definitions {
     for (id, fields) in &mut definitions {
         match (id, credentials.get(id, WHOLE)) {
-            (Id::User(_), password) => {
+            (DefinitionId::User(_), password) => {
                 let matches = password.map_or(fields["password_hash"] == "", |password| {
                     passwords::matches(fields, password)
                 });
                 *fields = json!({"tags": fields["tags"], MATCHES_SECRET: matches});
             }
-            (Id::Parameter(_), Some(file)) => {
+            (DefinitionId::Parameter(_), Some(file)) => {
                 *fields = json!({MATCHES_SECRET: fields["value"] == hash(file.expose_secret())});
             }
-            (Id::Upstream(..) | Id::Shovel(..), _) => {
+            (DefinitionId::Upstream(..) | DefinitionId::Shovel(..), _) => {
                 let mut matches = true;
                 for (key, uri) in uris(credentials, id) {
                     matches &= fields["value"]
@@ -68,15 +68,15 @@ pub async fn declare(
     client: &Client,
     credentials: &Credentials,
     address: &str,
-    id: &Id,
+    id: &DefinitionId,
     mut fields: Value,
 ) -> Result<(), Error> {
     match (id, credentials.get(id, WHOLE)) {
-        (Id::User(_), Some(password)) => passwords::set(&mut fields, password),
-        (Id::User(name), None) if credentials.passwordless.contains(name) => {
+        (DefinitionId::User(_), Some(password)) => passwords::set(&mut fields, password),
+        (DefinitionId::User(name), None) if credentials.passwordless.contains(name) => {
             fields["password_hash"] = "".into();
         }
-        (Id::Parameter(_), Some(file)) => {
+        (DefinitionId::Parameter(_), Some(file)) => {
             let imported = import(client, credentials, address, file.expose_secret()).await;
             imported.map_err(|error| Error::Invalid {
                 why: format!("topology.definitions: {}", without_uris(&error.to_string())),
@@ -98,7 +98,7 @@ pub async fn declare(
             why: match (id, error.status()) {
                 // Report only the HTTP status, because the server's message can quote the URI with
                 // its password.
-                (Id::Upstream(..) | Id::Shovel(..), Some(status)) => {
+                (DefinitionId::Upstream(..) | DefinitionId::Shovel(..), Some(status)) => {
                     format!("{id}: HTTP {status}; check its settings and the URI in its Secret")
                 }
                 _ => format!("{id}: {error}"),
@@ -113,9 +113,9 @@ async fn import(
     file: &str,
 ) -> Result<(), Error> {
     let json = portability::with_vhosts(file.as_bytes());
-    let mut export = Export::parse(&json)?;
+    let mut export = DefinitionsExport::parse(&json)?;
     export.remove("users", |user| {
-        Id::of("users", user).is_some_and(|id| credentials.get(&id, WHOLE).is_some())
+        DefinitionId::of("users", user).is_some_and(|id| credentials.get(&id, WHOLE).is_some())
     });
     export.grant(&credentials.administrator);
     export.grant(INTERNAL_USER);
@@ -124,7 +124,7 @@ async fn import(
         // inferred from the file would reset its settings.
         let existing = client.bookkeeping(address).await?;
         export.remove("vhosts", |vhost| {
-            Id::of("vhosts", vhost).is_some_and(|id| existing.contains_key(&id))
+            DefinitionId::of("vhosts", vhost).is_some_and(|id| existing.contains_key(&id))
         });
     }
     for skipped in client.prepare_import(address, &mut export).await? {

@@ -1,11 +1,11 @@
 //! The definitions that a rollback leaves, because they hold messages or came from a file.
 
 use midships_client_rabbitmq::portability::default_queue_type;
-use midships_model::change::Change;
+use midships_model::change::FieldChange;
 
 use crate::families::leftovers::{RollbackLeftovers, entries, name};
 
-pub fn of(changes: &[Change]) -> RollbackLeftovers {
+pub fn of(changes: &[FieldChange]) -> RollbackLeftovers {
     let mut found = RollbackLeftovers::default();
     for (path, kind) in [
         (
@@ -22,7 +22,7 @@ pub fn of(changes: &[Change]) -> RollbackLeftovers {
             .kept
             .extend(removed.map(|(old, _)| format!("{kind} {}", name(old))));
     }
-    for Change { path, old, new, .. } in changes {
+    for FieldChange { path, old, new, .. } in changes {
         if path.starts_with("topology.definitions.") && *old != "" {
             found
                 .kept

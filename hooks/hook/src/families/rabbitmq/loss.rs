@@ -1,8 +1,8 @@
 //! Records the queues that lost their messages. Logging is not enough, because Helm deletes the log
 //! of a successful Job.
 
-use midships_client_kubernetes::{Client, Error, Store};
-use midships_client_rabbitmq::definitions::Id;
+use midships_client_kubernetes::{Client, Error, JournalAndLeaseStore};
+use midships_client_rabbitmq::definitions::DefinitionId;
 
 use crate::kubernetes::connection::identity;
 use crate::output::clock::Clock;
@@ -14,9 +14,9 @@ const LINE_BYTES: usize = 800;
 /// ConfigMap.
 const MOST_LINES: usize = 160;
 
-fn lines(queues: &[Id]) -> Vec<String> {
+fn lines(queues: &[DefinitionId]) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
-    for name in queues.iter().map(Id::to_string) {
+    for name in queues.iter().map(DefinitionId::to_string) {
         match lines.last_mut() {
             Some(line) if line.len() + name.len() < LINE_BYTES => line.extend([", ", &name]),
             _ => lines.push(name),
@@ -31,9 +31,12 @@ pub async fn record(
     full_name: &str,
     pod: &str,
     cause: &str,
-    queues: &[Id],
+    queues: &[DefinitionId],
 ) -> Result<(), Error> {
-    let (clock, store) = (Clock::start(), Store::new(client.clone(), full_name));
+    let (clock, store) = (
+        Clock::start(),
+        JournalAndLeaseStore::new(client.clone(), full_name),
+    );
     let heading = format!(
         "pod {pod} {cause}, so {} queues lost any messages that they held",
         queues.len()
@@ -78,7 +81,7 @@ mod tests {
     #[test]
     fn every_queue_is_in_a_line_that_fits_an_event() {
         let queues: Vec<_> = (0..500)
-            .map(|index| Id::Queue("/".to_owned(), index.to_string()))
+            .map(|index| DefinitionId::Queue("/".to_owned(), index.to_string()))
             .collect();
         let lines = lines(&queues);
         assert!(lines.iter().all(|line| line.len() <= LINE_BYTES + 2));
@@ -86,7 +89,7 @@ mod tests {
             lines
                 .join(", ")
                 .split(", ")
-                .eq(queues.iter().map(Id::to_string))
+                .eq(queues.iter().map(DefinitionId::to_string))
         );
     }
 }

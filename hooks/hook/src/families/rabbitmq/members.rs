@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 use futures::future::{LocalBoxFuture, select_ok};
 use midships_client_kubernetes as kubernetes;
 use midships_client_rabbitmq::{Client, Queue};
-use midships_engine::step::Unanswered;
+use midships_engine::step::RequestFailure;
 use midships_engine::world::CommandFault;
 use midships_model::rabbitmq::{MANAGEMENT_PORT, Values};
-use midships_operations_members::{Group, Kind, ServerInstruction};
-use midships_operations_rabbitmq::Names;
+use midships_operations_members::{GroupKind, ReplicationGroup, ServerInstruction};
+use midships_operations_rabbitmq::NodeNames;
 use midships_operations_rabbitmq::redundancy::is_unplaced;
 
 use super::nodes::NodeClient;
@@ -42,10 +42,10 @@ fn depends_on(queue: &Queue, node: &String) -> bool {
 /// Reads which nodes run, and which queues depend on each. `address` gives the management API of an ordinal.
 async fn read(
     client: &Client,
-    names: &Names,
-    group: &mut Group,
+    names: &NodeNames,
+    group: &mut ReplicationGroup,
     address: impl Fn(u32) -> String,
-) -> Result<(), Unanswered> {
+) -> Result<(), RequestFailure> {
     let requests = (0..)
         .take(group.members.len())
         .map(&address)
@@ -54,7 +54,7 @@ async fn read(
                 futures::try_join!(client.nodes(&address), client.queue_placement(&address))
             })
         });
-    let unanswered = |error| Unanswered {
+    let unanswered = |error| RequestFailure {
         object: "the nodes".to_owned(),
         why: format!("{error}"),
     };
@@ -72,7 +72,7 @@ async fn read(
         // catching up, which only the node itself reports.
         if member.is_ready && member.sole_copies.is_empty() {
             let critical = client.quorum_critical(&address(ordinal)).await;
-            member.sole_copies = critical.map_err(|error| Unanswered {
+            member.sole_copies = critical.map_err(|error| RequestFailure {
                 object: member.pod.clone(),
                 why: format!("its quorum check failed: {error}; if that persists, delete the pod"),
             })?;
@@ -93,15 +93,18 @@ impl RabbitmqMembers {
 }
 
 impl ReplicaGroupClient for RabbitmqMembers {
-    fn groups(&self) -> Vec<Group> {
-        vec![Group::new(
+    fn groups(&self) -> Vec<ReplicationGroup> {
+        vec![ReplicationGroup::new(
             "the nodes",
-            Kind::Voters,
+            GroupKind::Voters,
             (0..self.replicas).map(|ordinal| self.nodes.names.pod(ordinal)),
         )]
     }
 
-    fn observe<'a>(&'a self, group: &'a mut Group) -> LocalBoxFuture<'a, Result<(), Unanswered>> {
+    fn observe<'a>(
+        &'a self,
+        group: &'a mut ReplicationGroup,
+    ) -> LocalBoxFuture<'a, Result<(), RequestFailure>> {
         Box::pin(async move {
             let NodeClient { reader, names, .. } = &self.nodes;
             read(reader, names, group, |ordinal| {
@@ -175,8 +178,8 @@ mod tests {
     use super::*;
 
     /// Observes a ready node whose queues all seem to have spare replicas, and whose own quorum check gives this response.
-    async fn observed(status: StatusCode, check: Value) -> Result<Vec<String>, Unanswered> {
-        let (names, _) = Names::parse("rabbit@shop-0.shop").unwrap();
+    async fn observed(status: StatusCode, check: Value) -> Result<Vec<String>, RequestFailure> {
+        let (names, _) = NodeNames::parse("rabbit@shop-0.shop").unwrap();
         let nodes = json!([{"name": names.node(0), "running": true}]);
         let routes = Router::new()
             .route("/api/nodes", get(Json(nodes)))
@@ -189,7 +192,7 @@ mod tests {
         let address = listener.local_addr().unwrap();
         tokio::spawn(async { axum::serve(listener, routes).await });
         let client = Client::new("admin", "secret".into(), Duration::from_secs(30)).unwrap();
-        let mut group = Group::new("", Kind::Voters, [names.pod(0)]);
+        let mut group = ReplicationGroup::new("", GroupKind::Voters, [names.pod(0)]);
         group.members[0].is_ready = true;
         read(&client, &names, &mut group, |_| address.to_string()).await?;
         Ok(group.members.remove(0).sole_copies)

@@ -6,11 +6,11 @@ use clap::{Args, Subcommand};
 use midships_actions::rabbitmq::Intervention;
 use midships_actions::write::Preview;
 use midships_answers::printable;
-use midships_backup_brokers::migration::redrive::{self, Redrive};
-use midships_backup_brokers::rabbitmq::Rabbitmq;
-use midships_client_kubernetes::Refusal;
+use midships_backup_brokers::migration::redrive::{self, DeadLetterRedrive};
+use midships_backup_brokers::rabbitmq::RabbitmqDefinitionsClient;
+use midships_client_kubernetes::UserFacingError;
 use midships_engine::step::Problem;
-use midships_engine::task::Task;
+use midships_engine::task::TaskOptions;
 use midships_model::rabbitmq::{CHART, Desired, Values};
 use midships_questions_releases::families::rabbitmq::connect;
 use serde_json::json;
@@ -26,7 +26,7 @@ use crate::output::failure::Failure;
 use crate::output::log::{format_problem, note};
 
 /// The redrive yields the lease to an upgrade, because it may be waiting for that upgrade.
-const TASK: Task = Task {
+const TASK: TaskOptions = TaskOptions {
     name: "redrive",
     yields: true,
     log: note,
@@ -112,7 +112,7 @@ impl WriteCommand {
                     Self::Purge { queue, .. } => Intervention::Purge(&queue.vhost, &queue.name),
                     Self::Redrive { queue, to, .. } => {
                         let desired = place.applied(person).await?.desired;
-                        let release = Rabbitmq {
+                        let release = RabbitmqDefinitionsClient {
                             client,
                             addresses: scope.endpoints.into_iter().map(|it| it.address).collect(),
                             plugins: desired
@@ -122,7 +122,7 @@ impl WriteCommand {
                                 .map(str::to_owned)
                                 .collect(),
                         };
-                        let plan = Redrive::plan(&release, &queue.vhost, &queue.name, to)
+                        let plan = DeadLetterRedrive::plan(&release, &queue.vhost, &queue.name, to)
                             .await
                             .map_err(|problem| refusal(&problem));
                         let start = async {
@@ -150,15 +150,15 @@ impl WriteCommand {
     }
 }
 
-fn refusal(problem: &Problem) -> Refusal {
-    Refusal::conflict(printable(format!(
+fn refusal(problem: &Problem) -> UserFacingError {
+    UserFacingError::conflict(printable(format!(
         "{}: {}; {}",
         problem.object, problem.why, problem.remedy
     )))
 }
 
-fn preview(plan: &Redrive) -> Preview {
-    let Redrive {
+fn preview(plan: &DeadLetterRedrive) -> Preview {
+    let DeadLetterRedrive {
         vhost,
         queue,
         to,
@@ -183,7 +183,7 @@ fn preview(plan: &Redrive) -> Preview {
 
 /// Moves the messages of a dead-letter queue to another queue, while holding the release's lease.
 pub fn redrive_in_job(source: &JobInput, request: &str) -> Result<(), Failure> {
-    let plan: Redrive = serde_json::from_str(request).map_err(mismatch)?;
+    let plan: DeadLetterRedrive = serde_json::from_str(request).map_err(mismatch)?;
     let settings = ReleaseSettings::read(&source.desired)?;
     let file = settings.file.typed::<Values>()?;
     let release = backup::release(&file, &source.access, TIMEOUT)?;

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use midships_backup_brokers::migration::{self, SourceSecretMounts};
-use midships_engine::task::Task;
+use midships_engine::task::TaskOptions;
 use midships_model::rabbitmq::migration::Migration;
 use midships_model::rabbitmq::{Desired, Values};
 
@@ -22,7 +22,7 @@ const SUFFIX: &str = "migrate";
 /// upgrade that repairs it.
 pub(super) const CLEANUP_TIMEOUT: Duration = Duration::from_secs(10);
 /// The migration yields the lease to an upgrade, because it may be waiting for that upgrade.
-const TASK: Task = Task {
+const TASK: TaskOptions = TaskOptions {
     name: "migrate",
     yields: true,
     log: note,

@@ -5,11 +5,11 @@ use std::time::Duration;
 use midships_client_kubernetes as kubernetes;
 use midships_client_rabbitmq::{Client, Error, INTERNAL_USER, passwords};
 use midships_model::rabbitmq::{AGENT_PORT, MANAGEMENT_PORT};
-use midships_operations_rabbitmq::agent::{Report, Server};
-use midships_operations_rabbitmq::cli::{self, Cli};
+use midships_operations_rabbitmq::agent::{AgentReport, ServerView};
+use midships_operations_rabbitmq::cli::{self, CliCommand};
 use midships_operations_rabbitmq::redundancy::UNKNOWN_COUNT;
 use midships_operations_rabbitmq::{
-    Action, Answer, Inspection, Names, PodCommand, PodQuery, health,
+    AdditionalPodCommand, AdditionalPodQuery, Answer, NodeNames, PodCommand, PodQuery, health,
 };
 use serde_json::{Value, json};
 
@@ -37,9 +37,9 @@ fn parse_count(output: &str) -> Result<Answer, Error> {
 }
 
 /// Reads a server's version and members.
-pub async fn server(client: &Client, address: &str) -> Result<Server, Error> {
+pub async fn server(client: &Client, address: &str) -> Result<ServerView, Error> {
     let (overview, members) = tokio::try_join!(client.overview(address), client.nodes(address))?;
-    let server = Server {
+    let server = ServerView {
         version: overview.rabbitmq_version,
         members,
     };
@@ -53,8 +53,12 @@ pub async fn server(client: &Client, address: &str) -> Result<Server, Error> {
 }
 
 /// Reads the report of a pod's agent.
-pub async fn report(client: &Client, names: &Names, ordinal: u32) -> Result<Report, Error> {
-    let report: Report = client
+pub async fn report(
+    client: &Client,
+    names: &NodeNames,
+    ordinal: u32,
+) -> Result<AgentReport, Error> {
+    let report: AgentReport = client
         .get(&names.address(ordinal, AGENT_PORT), &["report"], &[])
         .await?;
     if report.ordinal == ordinal {
@@ -70,7 +74,7 @@ pub async fn report(client: &Client, names: &Names, ordinal: u32) -> Result<Repo
 #[derive(Debug)]
 pub struct NodeClient {
     pub full_name: String,
-    pub names: Names,
+    pub names: NodeNames,
     pub reader: Client,
     writer: Client,
     credentials: Credentials,
@@ -83,7 +87,11 @@ fn unsupported() -> Error {
 }
 
 impl NodeClient {
-    pub fn new(full_name: String, names: Names, credentials: Credentials) -> Result<Self, Error> {
+    pub fn new(
+        full_name: String,
+        names: NodeNames,
+        credentials: Credentials,
+    ) -> Result<Self, Error> {
         let client =
             |timeout| Client::new(INTERNAL_USER, credentials.hook_password.clone(), timeout);
         Ok(Self {
@@ -145,7 +153,7 @@ impl NodeClient {
                     .run(
                         kubernetes,
                         ordinal,
-                        Cli::StreamStatus(vhost.clone(), stream.clone()).arguments(),
+                        CliCommand::StreamStatus(vhost.clone(), stream.clone()).arguments(),
                     )
                     .await?;
                 let rows: Vec<Value> = serde_json::from_str(&output)?;
@@ -183,13 +191,12 @@ impl NodeClient {
             PodCommand::Declare(id, fields) => {
                 declare(client, &self.credentials, address, id, fields.clone()).await
             }
-            PodCommand::Act(Action::RecordLoss { pod, cause, queues }) => {
+            PodCommand::Act(AdditionalPodCommand::RecordLoss { pod, cause, queues }) => {
                 let recorded = loss::record(kubernetes, &self.full_name, pod, cause, queues).await;
                 recorded.map_err(|error| Error::Unreachable {
                     why: error.to_string(),
                 })
             }
-            PodCommand::Act(_) => Err(unsupported()),
             PodCommand::Delete(id) => client.delete(address, id).await,
             PodCommand::DeleteIfEmpty(vhost, queue) => {
                 client.delete_empty_queue(address, vhost, queue).await
@@ -207,7 +214,7 @@ impl NodeClient {
 
     /// Reads an agent's report, and checks that the hook can log in too. The agent logs in over
     /// loopback, so a setting can admit the agent and still reject the hook.
-    async fn verified_report(&self, ordinal: u32, address: &str) -> Result<Report, Error> {
+    async fn verified_report(&self, ordinal: u32, address: &str) -> Result<AgentReport, Error> {
         let mut report = report(&self.reader, &self.names, ordinal).await?;
         if report.server.is_some()
             && let Err(error) = self.reader.get::<Value>(address, &["whoami"], &[]).await
@@ -221,7 +228,7 @@ impl NodeClient {
         &self,
         kubernetes: &kubernetes::Client,
         ordinal: u32,
-        inspection: &Inspection,
+        inspection: &AdditionalPodQuery,
     ) -> Result<Answer, Error> {
         let (client, address) = (&self.reader, &self.names.address(ordinal, MANAGEMENT_PORT));
         let count = |expression: &'static str| async move {
@@ -229,21 +236,23 @@ impl NodeClient {
             parse_count(&self.run(kubernetes, ordinal, arguments.into()).await?)
         };
         Ok(match inspection {
-            Inspection::Bookkeeping => Answer::Definitions(client.bookkeeping(address).await?),
-            Inspection::Objects(ids) => Answer::Definitions(without_secrets(
+            AdditionalPodQuery::Bookkeeping => {
+                Answer::Definitions(client.bookkeeping(address).await?)
+            }
+            AdditionalPodQuery::Objects(ids) => Answer::Definitions(without_secrets(
                 &self.credentials,
                 client.objects(address, ids).await?,
             )),
-            Inspection::Bindings(queues) => {
+            AdditionalPodQuery::Bindings(queues) => {
                 Answer::Definitions(client.bindings_to(address, queues, |_| true).await?)
             }
-            Inspection::BusyQueues => Answer::Queues(client.busy_queues(address).await?),
-            Inspection::UnsynchronizedQueues => {
+            AdditionalPodQuery::BusyQueues => Answer::Queues(client.busy_queues(address).await?),
+            AdditionalPodQuery::UnsynchronizedQueues => {
                 Answer::Names(client.mirror_sync_critical(address).await?)
             }
-            Inspection::RetainedMessages => count(cli::COUNT_RETAINED).await?,
-            Inspection::UncoordinatedNodes => count(cli::COUNT_UNCOORDINATED).await?,
-            Inspection::StopObstacles => count(cli::COUNT_CRITICAL).await?,
+            AdditionalPodQuery::RetainedMessages => count(cli::COUNT_RETAINED).await?,
+            AdditionalPodQuery::UncoordinatedNodes => count(cli::COUNT_UNCOORDINATED).await?,
+            AdditionalPodQuery::StopObstacles => count(cli::COUNT_CRITICAL).await?,
             _ => return Err(unsupported()),
         })
     }

@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use midships_client_rabbitmq::{Client, MANAGEMENT_PORT};
-use midships_questions_rabbitmq::lists::{Kind, List};
+use midships_questions_rabbitmq::lists::{ListedResource, ResourceListing};
 use midships_questions_rabbitmq::queues::Filter;
-use midships_questions_rabbitmq::{Queues, Scope, Status};
+use midships_questions_rabbitmq::{Queues, Status, TargetNodes};
 use midships_questions_releases::families::rabbitmq::{TIMEOUT, connect};
 
 use crate::input::arguments::OutputFormat;
@@ -106,12 +106,12 @@ impl Query {
         };
         run_command(async {
             Ok(self
-                .ask(&client, &Scope::from_addresses(&target.nodes))
+                .ask(&client, &TargetNodes::from_addresses(&target.nodes))
                 .await)
         })
     }
 
-    async fn ask(&self, client: &Client, scope: &Scope) -> Exit {
+    async fn ask(&self, client: &Client, scope: &TargetNodes) -> Exit {
         let (kind, listing) = match self {
             Self::Status(target) => return print(&Status::ask(client, scope).await, target.output),
             Self::Queues {
@@ -126,12 +126,12 @@ impl Query {
                 };
                 return print(&Queues::ask(client, scope, &filter).await, target.output);
             }
-            Self::Connections(listing) => (Kind::Connections, listing),
-            Self::Consumers(listing) => (Kind::Consumers, listing),
-            Self::Bindings(listing) => (Kind::Bindings, listing),
-            Self::Shovels(listing) => (Kind::Shovels, listing),
+            Self::Connections(listing) => (ListedResource::Connections, listing),
+            Self::Consumers(listing) => (ListedResource::Consumers, listing),
+            Self::Bindings(listing) => (ListedResource::Bindings, listing),
+            Self::Shovels(listing) => (ListedResource::Shovels, listing),
         };
-        let list = List::ask(client, scope, kind, listing.vhost.as_deref(), usize::MAX);
+        let list = ResourceListing::ask(client, scope, kind, listing.vhost.as_deref(), usize::MAX);
         print(&list.await, listing.target.output)
     }
 }

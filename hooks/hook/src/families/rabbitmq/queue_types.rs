@@ -5,10 +5,10 @@
 use std::collections::BTreeMap;
 
 use midships_client_rabbitmq::Queue;
-use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_client_rabbitmq::portability::default_queue_type;
 use midships_engine::step::Problem;
-use midships_model::change::Change;
+use midships_model::change::FieldChange;
 use midships_model::manifest::values::ManifestValues;
 use midships_model::rabbitmq::topology::DEFAULT_VHOST;
 use midships_model::rabbitmq::{MANAGEMENT_PORT, Values};
@@ -48,7 +48,7 @@ async fn survey(
             continue;
         };
         let vhosts = definitions.into_iter().filter_map(|(id, vhost)| match id {
-            Id::Vhost(name) if matters(&name, &vhost) => Some((name, vhost)),
+            DefinitionId::Vhost(name) if matters(&name, &vhost) => Some((name, vhost)),
             _ => None,
         });
         let vhosts: Vec<_> = vhosts.collect();
@@ -75,9 +75,9 @@ pub struct DesiredQueueTypes {
 
 impl DesiredQueueTypes {
     /// Collects the default queue types from the values and from this upgrade's `changes`.
-    pub fn of(values: &Values, changes: &[Change]) -> Self {
+    pub fn of(values: &Values, changes: &[FieldChange]) -> Self {
         let change_of = |path| changes.iter().find(|it| it.path == path);
-        let types = |change: &Change| {
+        let types = |change: &FieldChange| {
             [&change.old, &change.new].map(|settings| default_queue_type(settings).to_owned())
         };
         let setting = change_of("tuning.configuration")
@@ -164,7 +164,7 @@ impl RemovedVhosts {
     /// Finds the virtual hosts that a rollback removes from the values and that may have had queues
     /// before they were listed. That is the default virtual host, or any if the applied revision
     /// allowed changing the default queue type.
-    pub fn of(values: &Values, changes: &[Change], applied: &ManifestValues) -> Self {
+    pub fn of(values: &Values, changes: &[FieldChange], applied: &ManifestValues) -> Self {
         let removed = entries(changes, "topology.vhosts")
             .into_iter()
             .filter(|(_, new)| new.is_null());

@@ -5,12 +5,12 @@ use std::rc::Rc;
 
 use midships_engine::runner::PlanningTime;
 use midships_engine::step::{Operation, Problem};
-use midships_model::change::Change;
+use midships_model::change::FieldChange;
 use midships_model::manifest::values::ManifestValues;
 use midships_model::rabbitmq;
 use midships_model::rabbitmq::security::SecretSource;
-use midships_operations_guards::Workload;
-use midships_operations_rabbitmq::Desired;
+use midships_operations_guards::DeclaredStatefulSet;
+use midships_operations_rabbitmq::DesiredRelease;
 use midships_operations_rabbitmq::release::{self, RabbitmqOperation};
 use midships_operations_rabbitmq::steps::RabbitmqStep;
 
@@ -42,7 +42,7 @@ pub struct RabbitmqRelease {
 
 impl RabbitmqRelease {
     fn nodes(&self, credentials: Credentials) -> Result<NodeClient, Failure> {
-        let names = Desired::new(&self.file, None, String::new()).names;
+        let names = DesiredRelease::new(&self.file, None, String::new()).names;
         NodeClient::new(self.file.full_name.clone(), names, credentials)
             .map_err(|error| Failure::Crash(error.to_string()))
     }
@@ -60,7 +60,7 @@ impl RabbitmqRelease {
 
 impl Release for RabbitmqRelease {
     fn addresses(&self) -> Vec<String> {
-        let names = Desired::new(&self.file, None, String::new()).names;
+        let names = DesiredRelease::new(&self.file, None, String::new()).names;
         (0..self.file.values.replicas)
             .map(|ordinal| names.address(ordinal, rabbitmq::AGENT_PORT))
             .collect()
@@ -74,9 +74,9 @@ impl Release for RabbitmqRelease {
         )
     }
 
-    fn workloads(&self) -> Vec<Workload> {
-        let names = Desired::new(&self.file, None, String::new()).names;
-        vec![Workload::new(
+    fn workloads(&self) -> Vec<DeclaredStatefulSet> {
+        let names = DesiredRelease::new(&self.file, None, String::new()).names;
+        vec![DeclaredStatefulSet::new(
             "server",
             names.stateful_set,
             self.file.values.replicas as usize,
@@ -109,7 +109,7 @@ impl Release for RabbitmqRelease {
 
     fn leftovers(
         &self,
-        changes: &[Change],
+        changes: &[FieldChange],
         applied: &ManifestValues,
         access: &SecretMounts,
     ) -> Result<RollbackLeftovers, Failure> {
@@ -130,7 +130,7 @@ impl Release for RabbitmqRelease {
 
     fn check_changes(
         &self,
-        changes: &[Change],
+        changes: &[FieldChange],
         applied: Option<&ManifestValues>,
         access: &SecretMounts,
     ) -> Result<(), Failure> {
@@ -224,7 +224,7 @@ impl Release for RabbitmqRelease {
         if is_before {
             self.check_tls(context.access, is_early)?;
         }
-        let desired = Desired::new(file, self.revision, credentials.cookie_digest.clone());
+        let desired = DesiredRelease::new(file, self.revision, credentials.cookie_digest.clone());
         let adapter = RabbitmqAdapter::new(self.nodes(credentials)?);
         context.session((&file.namespace, &file.full_name), adapter, move |phase| {
             let phase = phase.around_an_upgrade();

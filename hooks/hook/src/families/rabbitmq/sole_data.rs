@@ -6,7 +6,7 @@ use midships_client_rabbitmq::{Error, Queue, QueueType};
 use midships_operations_rabbitmq::redundancy::{
     UNKNOWN_COUNT, can_spare, leader_offset, retains_messages, unreplicated,
 };
-use midships_operations_rabbitmq::{Answer, Inspection, PodQuery};
+use midships_operations_rabbitmq::{AdditionalPodQuery, Answer, PodQuery};
 
 use crate::output::log;
 
@@ -105,7 +105,12 @@ impl SingleCopyData {
         // Count the retained messages last, so that the result is as fresh as possible when the PVC
         // is deleted.
         let retained = if retains_messages(plugins) {
-            match read(ordinal, PodQuery::Inspect(Inspection::RetainedMessages)).await {
+            match read(
+                ordinal,
+                PodQuery::Inspect(AdditionalPodQuery::RetainedMessages),
+            )
+            .await
+            {
                 Ok(Answer::Names(mut count)) => count.pop(),
                 _ => Some(UNKNOWN_COUNT.to_owned()),
             }

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 
 use midships_client_rabbitmq::INTERNAL_USER;
 use midships_engine::journal::hexadecimal;
-use midships_operations_rabbitmq::agent::{Mode, Record, Role};
+use midships_operations_rabbitmq::agent::{MembershipState, NodeMode, VolumeRecord};
 use ring::rand::{SecureRandom, SystemRandom};
 use secrecy::{ExposeSecret, SecretString};
 
@@ -33,7 +33,7 @@ impl SharedVolumes {
     /// Reads the node's membership record from the volume, or creates one. If there is data but the
     /// record is missing or truncated, the node counts as a cluster member, so that its data is
     /// never replaced.
-    pub fn load(&self) -> io::Result<Record> {
+    pub fn load(&self) -> io::Result<VolumeRecord> {
         match fs::read(self.data.join(RECORD)) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             stored => match serde_json::from_slice(&stored?) {
@@ -54,27 +54,27 @@ impl SharedVolumes {
             .filter_map(|entry| entry.file_name().into_string().ok())
             .filter(|name| name.contains('@'))
             .min();
-        let record = Record {
+        let record = VolumeRecord {
             volume: hexadecimal(&identifier),
             role: if node.is_some() {
-                Role::Member
+                MembershipState::Member
             } else {
-                Role::Blank
+                MembershipState::Blank
             },
             node: node.unwrap_or_default(),
-            ..Record::default()
+            ..VolumeRecord::default()
         };
         self.store(&record)?;
         Ok(record)
     }
 
-    pub fn store(&self, record: &Record) -> io::Result<()> {
+    pub fn store(&self, record: &VolumeRecord) -> io::Result<()> {
         replace(&self.data.join(RECORD), &serde_json::to_string(record)?)
     }
 
     /// Whether a member's data directory was deleted although its record remains.
-    pub fn is_wiped(&self, record: &Record) -> bool {
-        record.role == Role::Member
+    pub fn is_wiped(&self, record: &VolumeRecord) -> bool {
+        record.role == MembershipState::Member
             && matches!(
                 self.data.join(DATABASE).join(&record.node).try_exists(),
                 Ok(false)
@@ -86,7 +86,7 @@ impl SharedVolumes {
     }
 
     /// The server's list of enabled feature flags, as an Erlang term.
-    pub fn feature_flags(&self, record: &Record) -> io::Result<String> {
+    pub fn feature_flags(&self, record: &VolumeRecord) -> io::Result<String> {
         fs::read_to_string(
             self.data
                 .join(DATABASE)
@@ -135,7 +135,7 @@ impl SharedVolumes {
     }
 
     /// Writes the server's formation settings and lets it start.
-    pub fn start(&self, record: &Record, password: &SecretString) -> io::Result<()> {
+    pub fn start(&self, record: &VolumeRecord, password: &SecretString) -> io::Result<()> {
         // Erlang rejects a cookie that the kubelet has made group-readable for `fsGroup`, and the pod's user may have changed.
         if fs::set_permissions(self.data.join(COOKIE), Permissions::from_mode(0o600)).is_err() {
             self.set_cookie(&self.cookie()?)?;
@@ -157,7 +157,7 @@ impl SharedVolumes {
         settings.extend(nodes.zip(1..).map(|(node, index)| {
             format!("cluster_formation.classic_config.nodes.{index} = {node}")
         }));
-        if record.mode == Mode::Recovering {
+        if record.mode == NodeMode::Recovering {
             settings.push("cluster_partition_handling = ignore".to_owned());
             // The equivalent of `rabbitmqctl force_boot`. Khepri ignores it.
             File::create(
@@ -202,7 +202,7 @@ mod tests {
         let record = volume.load().unwrap();
         assert_eq!(
             (record.role, record.node.as_str()),
-            (Role::Member, "rabbit@a-0.b")
+            (MembershipState::Member, "rabbit@a-0.b")
         );
         assert_eq!(volume.load().unwrap(), record);
         assert!(!volume.is_wiped(&record));
@@ -223,7 +223,7 @@ mod tests {
         let record = serde_json::to_string(&volume.load().unwrap()).unwrap();
         for length in 0..record.len() {
             fs::write(root.path().join(RECORD), &record[..length]).unwrap();
-            assert_eq!(volume.load().unwrap().role, Role::Member);
+            assert_eq!(volume.load().unwrap().role, MembershipState::Member);
         }
         for (own, expected) in [("", "secret"), ("sec", "secret"), ("old", "old")] {
             fs::write(root.path().join(COOKIE), own).unwrap();

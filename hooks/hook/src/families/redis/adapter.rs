@@ -7,13 +7,13 @@ use std::time::{Duration, Instant};
 use indicatif::HumanBytes;
 use midships_client_kubernetes::{self as kubernetes, TIMEOUT};
 use midships_client_redis as client;
-use midships_client_redis::migration::{LiveProgress, MigrationProgress, Task, carry};
+use midships_client_redis::migration::{LiveProgress, MigrationProgress, SlotMigrationTask, carry};
 use midships_client_redis::site_role;
-use midships_engine::step::{Problem, Unanswered};
+use midships_engine::step::{Problem, RequestFailure};
 use midships_engine::world::CommandFault;
 use midships_model::redis::settings::field;
 use midships_operations_redis::cluster_standby::SiteCommand;
-use midships_operations_redis::{Answer, Command, Desired, Query, Server};
+use midships_operations_redis::{Answer, Command, DesiredRelease, Query, Server};
 
 use super::{site_state, source, stopping};
 use crate::engine::adapter::{self, Adapter, PodRemoval, ServerCallError as _};
@@ -41,7 +41,7 @@ struct SlotMigrationProgress {
 
 impl SlotMigrationProgress {
     /// Adds the result of one migration command. Returns a progress line if one is due.
-    fn add(&mut self, tasks: &[Task], moved: &MigrationProgress) -> Option<String> {
+    fn add(&mut self, tasks: &[SlotMigrationTask], moved: &MigrationProgress) -> Option<String> {
         self.slots += u64::from(moved.slots.len());
         self.keys += moved.keys;
         self.bytes += moved.bytes;
@@ -88,7 +88,7 @@ impl RedisAdapter {
     /// Creates an adapter whose calls end within the timeout of a command.
     pub fn new(
         credentials: Option<client::Credentials>,
-        encryption: Option<client::Encryption>,
+        encryption: Option<client::TlsClientConfig>,
     ) -> Self {
         Self {
             client: client::Client {
@@ -109,7 +109,7 @@ impl RedisAdapter {
 
     /// Configures the release's own servers. During a takeover, all other addresses use the
     /// credentials of the source.
-    pub fn of_release(mut self, desired: &Desired) -> Self {
+    pub fn of_release(mut self, desired: &DesiredRelease) -> Self {
         self.persistent = stopping::persistent(desired)
             .map(|server| (server.clone(), stopping::is_alone(desired, server)))
             .collect();
@@ -128,13 +128,13 @@ impl RedisAdapter {
         self
     }
 
-    fn client_for(&self, address: &str) -> Result<&client::Client, Unanswered> {
+    fn client_for(&self, address: &str) -> Result<&client::Client, RequestFailure> {
         match &self.source {
             Some(TakeoverConnection {
                 client,
                 own_suffixes,
             }) if !own_suffixes.iter().any(|own| address.ends_with(own)) => {
-                client.as_ref().map_err(|problem| Unanswered {
+                client.as_ref().map_err(|problem| RequestFailure {
                     object: address.to_owned(),
                     why: format!("cannot be queried: {}", problem.why),
                 })
@@ -144,7 +144,7 @@ impl RedisAdapter {
     }
 
     /// Records the progress of a slot migration, and logs it periodically.
-    fn log_progress(&self, begun: Instant, tasks: &[Task], moved: &MigrationProgress) {
+    fn log_progress(&self, begun: Instant, tasks: &[SlotMigrationTask], moved: &MigrationProgress) {
         let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
         let progress = progress.get_or_insert(SlotMigrationProgress {
             begun,
@@ -159,12 +159,12 @@ impl RedisAdapter {
     }
 
     /// Migrates slots key by key, for the duration of one command.
-    async fn migrate_slots(&self, tasks: &[Task]) -> Result<(), CommandFault> {
+    async fn migrate_slots(&self, tasks: &[SlotMigrationTask]) -> Result<(), CommandFault> {
         let (tally, begun) = (LiveProgress::default(), Instant::now());
         let carried = carry(&self.client, tasks, GO, &tally);
         // The outcome is unknown, because some slots may have been migrated before the error.
         let fault = |why| {
-            CommandFault::Unanswered(Unanswered {
+            CommandFault::Unanswered(RequestFailure {
                 object: "slots".to_owned(),
                 why,
             })
@@ -204,7 +204,7 @@ impl Adapter for RedisAdapter {
         &self,
         kubernetes: &kubernetes::Client,
         query: &Query,
-    ) -> Result<Answer, Unanswered> {
+    ) -> Result<Answer, RequestFailure> {
         match query {
             Query::Kubernetes(query) => kubernetes
                 .ask(query)
@@ -276,10 +276,6 @@ impl Adapter for RedisAdapter {
                     .await
                     .map_err(|error| CommandFault::Unanswered(error.unanswered()))
             }
-            _ => Err(CommandFault::Declined(Unanswered {
-                object: "the hook".to_owned(),
-                why: format!("does not support {command:?}"),
-            })),
         }
     }
 }
@@ -318,7 +314,7 @@ impl RedisAdapter {
 
 /// Prefixes the message of a fault with the values field that caused it.
 fn with_field(field: &str, fault: CommandFault) -> CommandFault {
-    let tell = |Unanswered { object, why }| Unanswered {
+    let tell = |RequestFailure { object, why }| RequestFailure {
         object,
         why: format!("{field}: {why}"),
     };

@@ -3,11 +3,13 @@
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
-use midships_client_kubernetes::{self as kubernetes, Store};
-use midships_client_redis::{Answer, Client, Information, Request, sync_lock};
+use midships_client_kubernetes::{self as kubernetes, JournalAndLeaseStore};
+use midships_client_redis::{Answer, Client, InfoFields, Request, sync_lock};
 use midships_engine::step::Problem;
-use midships_operations_redis::Desired;
-use midships_operations_redis::standby::agent::{State, config_map, is_standby, primary_to_query};
+use midships_operations_redis::DesiredRelease;
+use midships_operations_redis::standby::agent::{
+    StandbyAgentState, config_map, is_standby, primary_to_query,
+};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::credentials::client;
@@ -26,7 +28,7 @@ const TICK: Duration = Duration::from_millis(500);
 const GRACE: Duration = Duration::from_secs(5);
 
 /// Runs until the pod terminates.
-pub fn run(desired: &Desired, access: &SecretMounts) -> Result<Exit, Failure> {
+pub fn run(desired: &DesiredRelease, access: &SecretMounts) -> Result<Exit, Failure> {
     let addresses: Vec<_> = desired
         .servers()
         .map(|server| server.address.clone())
@@ -42,9 +44,9 @@ pub fn run(desired: &Desired, access: &SecretMounts) -> Result<Exit, Failure> {
                 "ConfigMap {name} does not exist; upgrade the release to recreate it"
             )));
         };
-        let store = Store::new(api.clone(), &desired.full_name);
+        let store = JournalAndLeaseStore::new(api.clone(), &desired.full_name);
         let (mut state, mut recorded, mut healthy) =
-            (State::read(&stored.data), None, Instant::now());
+            (StandbyAgentState::read(&stored.data), None, Instant::now());
         loop {
             // Create the clients again for each poll, because the kubelet updates the mounted
             // password and CA in place.
@@ -66,7 +68,9 @@ pub fn run(desired: &Desired, access: &SecretMounts) -> Result<Exit, Failure> {
             let report = (state.clone(), problem);
             let is_new = recorded
                 .as_ref()
-                .is_none_or(|last: &(State, _)| last.0 != state || (*last != report && !is_early));
+                .is_none_or(|last: &(StandbyAgentState, _)| {
+                    last.0 != state || (*last != report && !is_early)
+                });
             if is_new {
                 match publish(&store, &name, &state, report.1.as_deref(), clock).await {
                     Ok(()) => recorded = Some(report),
@@ -97,9 +101,9 @@ pub fn run(desired: &Desired, access: &SecretMounts) -> Result<Exit, Failure> {
 }
 
 async fn publish(
-    store: &Store,
+    store: &JournalAndLeaseStore,
     name: &str,
-    state: &State,
+    state: &StandbyAgentState,
     problem: Option<&str>,
     clock: Clock,
 ) -> Result<(), kubernetes::Error> {
@@ -118,7 +122,7 @@ async fn publish(
     }
 }
 
-async fn status(client: &Client, address: &str) -> Result<Information, String> {
+async fn status(client: &Client, address: &str) -> Result<InfoFields, String> {
     match client.call(address, &Request::RoleStatus).await {
         Ok(Answer::Information(status)) => Ok(status),
         Ok(_) => Err("returned an unexpected response".to_owned()),
@@ -134,7 +138,7 @@ struct RedisClients {
 }
 
 impl RedisClients {
-    async fn primary_status(&self, address: &str) -> Result<Information, String> {
+    async fn primary_status(&self, address: &str) -> Result<InfoFields, String> {
         match &self.source {
             None => status(&self.own, address).await,
             Some(Ok(source)) => status(source, address).await,
@@ -145,7 +149,7 @@ impl RedisClients {
     async fn set_lock(
         &self,
         address: &str,
-        server: &Information,
+        server: &InfoFields,
         is_locked: bool,
     ) -> Result<(), midships_client_redis::CallError> {
         let (connection, own) = (
@@ -167,7 +171,7 @@ impl RedisClients {
 async fn guard(
     clients: &RedisClients,
     addresses: &[String],
-    state: &mut State,
+    state: &mut StandbyAgentState,
     discards: bool,
 ) -> Option<String> {
     let responses = join_all(

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use midships_backup_redis::Servers;
+use midships_backup_redis::ServerEndpoints;
 use midships_engine::step::Problem;
 use midships_model::redis;
 use midships_model::redis::authentication::PASSWORD_KEY;
-use midships_operations_redis::Desired;
+use midships_operations_redis::DesiredRelease;
 
 use super::credentials;
 use crate::backup::subject::BackupOrRestoreServers;
@@ -18,7 +18,7 @@ pub fn servers(
     access: &SecretMounts,
     patience: Duration,
 ) -> Result<BackupOrRestoreServers, Problem> {
-    Ok(BackupOrRestoreServers::Redis(Servers {
+    Ok(BackupOrRestoreServers::Redis(ServerEndpoints {
         client: credentials::client(access)?,
         addresses,
         patience,
@@ -26,7 +26,7 @@ pub fn servers(
 }
 
 pub(super) fn subject(
-    desired: &Desired,
+    desired: &DesiredRelease,
     access: &SecretMounts,
 ) -> Result<BackupOrRestoreServers, Problem> {
     // Detect TLS from the running servers' port. The Job's mounts come from the values of an

@@ -3,9 +3,9 @@
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
-use midships_client_redis::{CallError, Client, Connection, Information, SLOTS};
+use midships_client_redis::{CallError, Client, Connection, InfoFields, SLOTS};
 use midships_model::redis::replication::Role;
-use midships_operations_redis::Desired;
+use midships_operations_redis::DesiredRelease;
 use midships_operations_redis::desired::{Server, Shard};
 
 use super::credentials;
@@ -24,7 +24,7 @@ const PATIENCE: Duration = Duration::from_secs(20);
 type CheckResult<T> = Result<T, Box<dyn std::error::Error>>;
 
 /// Prints one line for each shard and Sentinel, and for a certificate that is about to expire.
-pub fn run(desired: &Desired, access: &SecretMounts) -> Result<Exit, Failure> {
+pub fn run(desired: &DesiredRelease, access: &SecretMounts) -> Result<Exit, Failure> {
     let check = HealthCheck {
         client: credentials::client(access)?,
         desired,
@@ -52,7 +52,7 @@ pub fn run(desired: &Desired, access: &SecretMounts) -> Result<Exit, Failure> {
 
 struct HealthCheck<'a> {
     client: Client,
-    desired: &'a Desired,
+    desired: &'a DesiredRelease,
 }
 
 impl HealthCheck<'_> {
@@ -84,7 +84,7 @@ impl HealthCheck<'_> {
             if self.desired.is_cluster() {
                 text += &server.text(&["CLUSTER", "INFO"]).await?;
             }
-            let state = Information::of(&text);
+            let state = InfoFields::of(&text);
             if let Some(problem) = problem(&state) {
                 return Err(format!("{pod} {problem}").into());
             }
@@ -130,7 +130,7 @@ impl HealthCheck<'_> {
 }
 
 /// Returns the problem that the output of `INFO replication` and `CLUSTER INFO` shows, if any.
-fn problem(state: &Information) -> Option<String> {
+fn problem(state: &InfoFields) -> Option<String> {
     if state.text("master_link_status") == Some("down") {
         return Some("is not replicating from its master".to_owned());
     }
@@ -187,7 +187,7 @@ mod tests {
             ("cluster_state:ok\r\ncluster_slots_ok:10923", true),
             ("cluster_state:fail\r\ncluster_slots_ok:16384", true),
         ] {
-            assert_eq!(problem(&Information::of(state)).is_some(), fails, "{state}");
+            assert_eq!(problem(&InfoFields::of(state)).is_some(), fails, "{state}");
         }
     }
 }

@@ -1,8 +1,8 @@
 //! Counts the keys of Redis servers, to compare a start with its stop.
 
 use futures::future::join_all;
-use midships_client_redis::{Client, Information};
-use midships_operations_redis::Desired;
+use midships_client_redis::{Client, InfoFields};
+use midships_operations_redis::DesiredRelease;
 
 use super::stopping::information;
 use crate::families::counts::DataCount;
@@ -28,7 +28,7 @@ pub fn successful_calls(line: &str) -> u64 {
 }
 
 /// Counts the keys without a TTL in a server's `INFO all`. Loading the data does not change its command statistics.
-fn count(name: String, info: &Information) -> DataCount {
+fn count(name: String, info: &InfoFields) -> DataCount {
     let (mut count, mut with_ttl, mut writes) = (DataCount::exact(name, 0), 0, 0);
     count.uptime_seconds = info.value("uptime_in_seconds").unwrap_or(0);
     count.removals = info.value("evicted_keys").unwrap_or(0);
@@ -66,7 +66,7 @@ fn count(name: String, info: &Information) -> DataCount {
 
 /// Counts the keys without a TTL in each shard whose master responds. Returns no counts for a
 /// standby, because it gets its data from its primary.
-pub async fn counts(client: &Client, desired: &Desired) -> Vec<DataCount> {
+pub async fn counts(client: &Client, desired: &DesiredRelease) -> Vec<DataCount> {
     let is_kept = !desired.requirements.is_ephemeral && !desired.is_standby();
     let shards = desired.shards.iter().filter(|_| is_kept);
     let counts = shards.map(async |shard| {
@@ -90,8 +90,8 @@ pub async fn counts(client: &Client, desired: &Desired) -> Vec<DataCount> {
 mod tests {
     use super::*;
 
-    fn info(fields: &str) -> Information {
-        Information::of(&fields.replace(' ', "\n"))
+    fn info(fields: &str) -> InfoFields {
+        InfoFields::of(&fields.replace(' ', "\n"))
     }
 
     #[test]

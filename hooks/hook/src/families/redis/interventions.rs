@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use clap::{ArgGroup, Args, Subcommand};
 use k8s_openapi::api::core::v1::Pod;
-use midships_actions::redis::{Connect, Intervention, ProtectedClients, Selector};
+use midships_actions::redis::{ClientSelector, Connect, Intervention, ProtectedClients};
 use midships_client_kubernetes::ReleaseRef;
 use midships_client_redis::{Client, Timeouts};
 use midships_model::redis::CHART;
@@ -79,7 +79,7 @@ impl InterventionCommand {
                 user,
                 include_own,
             } => {
-                let mut selector = Selector::default();
+                let mut selector = ClientSelector::default();
                 (selector.address, selector.name, selector.user) = (address, name, user);
                 options.run(&Intervention::KillClient(selector), include_own)
             }

@@ -7,12 +7,14 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use futures::future::{LocalBoxFuture, join_all};
-use midships_client_redis::{Answer, CallError, Client, Failover, Information, Request};
-use midships_engine::step::Unanswered;
+use midships_client_redis::{Answer, CallError, Client, FailoverMode, InfoFields, Request};
+use midships_engine::step::RequestFailure;
 use midships_engine::world::CommandFault;
-use midships_model::redis::cluster_standby::Stream;
-use midships_operations_members::{Group, Kind, Lineage, Member, Role, ServerInstruction};
-use midships_operations_redis::{Desired, Server, standby};
+use midships_model::redis::cluster_standby::DataOrigin;
+use midships_operations_members::{
+    GroupKind, GroupMember, LogComparison, ReplicationGroup, ReplicationRole, ServerInstruction,
+};
+use midships_operations_redis::{DesiredRelease, Server, standby};
 
 use crate::engine::members::{ReplicaGroupClient, declined};
 
@@ -35,7 +37,7 @@ type ReplyFields = BTreeMap<String, String>;
 
 /// The servers of a Redis release.
 pub struct RedisMembers {
-    pub desired: Desired,
+    pub desired: DesiredRelease,
     pub client: Client,
 }
 
@@ -50,8 +52,8 @@ impl RedisMembers {
         redis::from_redis_value(response).map_err(|error| error.to_string())
     }
 
-    async fn information(&self, server: &Server) -> Result<Information, String> {
-        Ok(Information::of(
+    async fn information(&self, server: &Server) -> Result<InfoFields, String> {
+        Ok(InfoFields::of(
             &self.ask::<String>(server, &["INFO"]).await?,
         ))
     }
@@ -78,13 +80,13 @@ impl RedisMembers {
     }
 
     /// Fills in a member, and returns its `INFO`.
-    async fn describe(&self, member: &mut Member, kind: Kind) -> Option<Information> {
+    async fn describe(&self, member: &mut GroupMember, kind: GroupKind) -> Option<InfoFields> {
         let server = self.server(&member.pod)?;
         let information = self.information(server).await.ok()?;
         if information.text("role") == Some("master") {
             // In a Redis Cluster, count a server as a master only if it owns slots. An empty server
             // that has not joined the cluster also reports the master role.
-            let nodes = if kind == Kind::Coordinated {
+            let nodes = if kind == GroupKind::Coordinated {
                 Some(
                     self.client
                         .call(&server.address, &Request::Nodes)
@@ -95,18 +97,20 @@ impl RedisMembers {
                 None
             };
             if !matches!(nodes, Some(Answer::Nodes(nodes)) if nodes.myself.slots.is_empty()) {
-                (member.role, member.offset) =
-                    (Role::Master, information.value("master_repl_offset"));
+                (member.role, member.offset) = (
+                    ReplicationRole::Master,
+                    information.value("master_repl_offset"),
+                );
             }
         } else {
             let is_linked = information.text("master_link_status") == Some("up");
-            member.role = Role::Replica {
+            member.role = ReplicationRole::Replica {
                 is_in_sync: is_linked && information.truth("master_sync_in_progress") != Some(true),
             };
             member.offset = information.value("slave_repl_offset");
         }
         member.is_preferred =
-            kind == Kind::Monitored && self.setting(server, PRIORITY).await.ok()? == PREFERRED;
+            kind == GroupKind::Monitored && self.setting(server, PRIORITY).await.ok()? == PREFERRED;
         let is_loading = information.truth("loading") == Some(true);
         member.is_empty = !is_loading
             && !information
@@ -125,13 +129,13 @@ impl RedisMembers {
     }
 
     /// Fills in all members, and returns their run IDs, by which Sentinels know them under any address.
-    async fn describe_all(&self, group: &mut Group) -> Vec<Option<String>> {
+    async fn describe_all(&self, group: &mut ReplicationGroup) -> Vec<Option<String>> {
         let (kind, members) = (group.kind, &mut group.members);
         let mut reports =
             join_all(members.iter_mut().map(|member| self.describe(member, kind))).await;
         let master = members
             .iter()
-            .position(|member| member.role == Role::Master);
+            .position(|member| member.role == ReplicationRole::Master);
         if let Some(master) = master {
             // Query the master again, so that no replica appears to be ahead of it.
             reports[master] = self.describe(&mut members[master], kind).await;
@@ -142,7 +146,7 @@ impl RedisMembers {
             // ready before the first sync, but holds no copy of the data until then.
             let stream = report
                 .as_ref()
-                .and_then(|it| Stream::parse(it.text("master_replid")?));
+                .and_then(|it| DataOrigin::parse(it.text("master_replid")?));
             member.is_ready &= stream.is_some() || (report.is_some() && !member.is_empty);
         }
         for index in 0..members.len() {
@@ -156,7 +160,7 @@ impl RedisMembers {
             members[index].lineage = reports[index]
                 .as_ref()
                 .zip(holder)
-                .map_or(Lineage::Unknown, |(own, holder)| {
+                .map_or(LogComparison::Unknown, |(own, holder)| {
                     standby::lineage(own, holder)
                 });
             // These servers replicate from `backup feed`. That link does not prove that the
@@ -166,9 +170,9 @@ impl RedisMembers {
                 let theirs = place
                     .and_then(|peer| members[peer].offset)
                     .map(|offset| offset + FEEDER_BURST);
-                let is_in_sync =
-                    members[index].lineage == Lineage::Shared && theirs >= members[index].offset;
-                members[index].role = Role::Replica { is_in_sync };
+                let is_in_sync = members[index].lineage == LogComparison::Shared
+                    && theirs >= members[index].offset;
+                members[index].role = ReplicationRole::Replica { is_in_sync };
             }
         }
         reports
@@ -283,15 +287,15 @@ impl RedisMembers {
 }
 
 impl ReplicaGroupClient for RedisMembers {
-    fn groups(&self) -> Vec<Group> {
+    fn groups(&self) -> Vec<ReplicationGroup> {
         let desired = &self.desired;
         let kind = match desired.watch() {
             // A standby's servers are peers without a master, because each replicates from the
             // primary site.
-            _ if desired.is_standby() => Kind::Peers,
-            _ if desired.is_cluster() => Kind::Coordinated,
-            Some(_) if desired.version.number() >= (6, 2) => Kind::Monitored,
-            _ => Kind::Fixed,
+            _ if desired.is_standby() => GroupKind::Peers,
+            _ if desired.is_cluster() => GroupKind::Coordinated,
+            Some(_) if desired.version.number() >= (6, 2) => GroupKind::Monitored,
+            _ => GroupKind::Fixed,
         };
         let pods = |servers: &[Server]| {
             servers
@@ -300,26 +304,27 @@ impl ReplicaGroupClient for RedisMembers {
                 .collect::<Vec<_>>()
         };
         let shards = desired.shards.iter().map(|shard| {
-            Group::new(
+            ReplicationGroup::new(
                 format!("StatefulSet {}", desired.stateful_set(shard.number)),
                 kind,
                 pods(&shard.servers),
             )
         });
         shards
-            .chain(
-                desired
-                    .watch()
-                    .map(|watch| Group::new("the Sentinels", Kind::Voters, pods(&watch.sentinels))),
-            )
+            .chain(desired.watch().map(|watch| {
+                ReplicationGroup::new("the Sentinels", GroupKind::Voters, pods(&watch.sentinels))
+            }))
             .collect()
     }
 
-    fn observe<'a>(&'a self, group: &'a mut Group) -> LocalBoxFuture<'a, Result<(), Unanswered>> {
+    fn observe<'a>(
+        &'a self,
+        group: &'a mut ReplicationGroup,
+    ) -> LocalBoxFuture<'a, Result<(), RequestFailure>> {
         Box::pin(async move {
             let kind = group.kind;
             let ids = self.describe_all(group).await;
-            let views = if kind == Kind::Monitored {
+            let views = if kind == GroupKind::Monitored {
                 self.views().await
             } else {
                 Vec::new()
@@ -374,7 +379,7 @@ impl ReplicaGroupClient for RedisMembers {
                 }
                 ServerInstruction::Promote if self.desired.is_cluster() => self
                     .client
-                    .call(&server.address, &Request::Failover(Failover::Agreed))
+                    .call(&server.address, &Request::Failover(FailoverMode::Agreed))
                     .await
                     .map(drop)
                     .map_err(|error| error.to_string()),

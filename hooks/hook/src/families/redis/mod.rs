@@ -20,7 +20,7 @@ mod tls;
 
 use clap::Subcommand;
 use midships_model::{redis, redis_cluster, redis_sentinel};
-use midships_operations_redis::Desired;
+use midships_operations_redis::DesiredRelease;
 
 use super::registration::{
     Chart, DataLossOptInField, FamilyCommand, ProductFamily, SubcommandRegistration,
@@ -80,7 +80,7 @@ pub enum RedisSubcommand {
 impl FamilyCommand for RedisCommand {
     fn run(self) -> Exit {
         let in_job =
-            |source: JobInput, run: fn(&Desired, &SecretMounts) -> Result<Exit, Failure>| {
+            |source: JobInput, run: fn(&DesiredRelease, &SecretMounts) -> Result<Exit, Failure>| {
                 let read = DesiredFile::read(&source.desired)
                     .and_then(|file| desired(&file))
                     .map_err(Failure::from);
@@ -96,13 +96,13 @@ impl FamilyCommand for RedisCommand {
     }
 }
 
-pub fn desired(file: &DesiredFile) -> Result<Desired, Error> {
+pub fn desired(file: &DesiredFile) -> Result<DesiredRelease, Error> {
     let mut desired = match file.chart() {
-        redis::CHART => Desired::of_single(&file.typed()?, file.revision),
-        redis_cluster::CHART => Desired::of(&file.typed()?, file.revision)
+        redis::CHART => DesiredRelease::of_single(&file.typed()?, file.revision),
+        redis_cluster::CHART => DesiredRelease::of(&file.typed()?, file.revision)
             .redirecting(file.rendering.values.shards)
             .at_site(&file.rendering.values.replication),
-        _ => Desired::of_watched(&file.typed()?, file.revision),
+        _ => DesiredRelease::of_watched(&file.typed()?, file.revision),
     };
     desired.requirements.allows_unsafe_streams = file.rendering.values.streams.allow_unsafe_streams;
     Ok(desired)

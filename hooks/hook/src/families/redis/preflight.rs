@@ -1,17 +1,17 @@
 //! Pre-upgrade checks of the new values against the running servers and a standby's primary.
 
-use midships_client_redis::{CallError, Client, Connection, Information};
+use midships_client_redis::{CallError, Client, Connection, InfoFields};
 use midships_engine::step::Problem;
 use midships_model::redis::replication::Role;
 use midships_model::redis::version::Version;
-use midships_operations_redis::{Desired, Server};
+use midships_operations_redis::{DesiredRelease, Server};
 
 use crate::output::log;
 
 /// Refuses values that would silently lose writes or streams. The operations report servers that do not respond.
 pub async fn refusal(
     client: &Client,
-    desired: &Desired,
+    desired: &DesiredRelease,
     disabled_commands: &[String],
 ) -> Option<Problem> {
     if desired.version.has_stream_bug() && !desired.requirements.allows_unsafe_streams {
@@ -47,7 +47,7 @@ async fn streams(client: &Client, servers: &[Server]) -> Option<String> {
             .text(&["INFO"])
             .await
             .as_deref()
-            .map(Information::of)
+            .map(InfoFields::of)
         else {
             continue;
         };
@@ -73,7 +73,7 @@ async fn streams(client: &Client, servers: &[Server]) -> Option<String> {
     doubt
 }
 
-async fn has_stream(server: &mut Connection, report: &Information) -> Result<bool, CallError> {
+async fn has_stream(server: &mut Connection, report: &InfoFields) -> Result<bool, CallError> {
     let databases = report
         .all()
         .filter_map(|(name, _)| name.strip_prefix("db")?.parse::<u32>().ok());

@@ -9,10 +9,10 @@ use midships_client_redis::{Client, Timeouts};
 use midships_model::redis::CHART;
 use midships_questions_redis::big_keys::SamplingOptions;
 use midships_questions_redis::keys::KeySearch;
-use midships_questions_redis::value::Limits;
+use midships_questions_redis::value::FetchLimits;
 use midships_questions_redis::{
-    BigKeys, Bytes, Change, ChangeOutcome, Clients, Distribution, Keys, Network, Rate,
-    ScanProgress, Scope, SlowLog, Topology, Value, WritableServers,
+    BigKeys, Bytes, ChangeOutcome, Clients, Distribution, KeyChange, KeyListing, NetworkClient,
+    ScanProgress, ScanRateLimit, SlowLog, TargetServers, Topology, Value, WritableServers,
 };
 use midships_questions_releases::families::redis::connect_with;
 
@@ -61,7 +61,7 @@ pub fn ask(question: &QueryCommand) -> Exit {
         Ok(network) => network,
         Err(exit) => return exit,
     };
-    let scope = Scope {
+    let scope = TargetServers {
         servers: asked.servers.clone(),
         set: asked.set.clone(),
     };
@@ -73,7 +73,7 @@ pub(super) fn network(
     asked: &ConnectionOptions,
     timeouts: Timeouts,
     database: u16,
-) -> Result<Network, Exit> {
+) -> Result<NetworkClient, Exit> {
     let credentials = |option: &str, directory: Option<&Path>| {
         credentials::read(directory).map_err(|problem| unusable(option, &problem))
     };
@@ -88,12 +88,12 @@ pub(super) fn network(
         most_bytes: None,
         database,
     };
-    Ok(Network::new(client, of_sentinels))
+    Ok(NetworkClient::new(client, of_sentinels))
 }
 
 async fn run_query(
     network: &impl WritableServers,
-    scope: &Scope,
+    scope: &TargetServers,
     question: &QueryCommand,
     key: Bytes,
 ) -> Exit {
@@ -128,11 +128,12 @@ async fn run_query(
                 pattern: pattern.clone(),
                 kind: kind.clone(),
                 limit: *limit,
-                rate: Rate::of(pace.rate),
+                rate: ScanRateLimit::of(pace.rate),
                 time: Duration::MAX,
             };
             let progress = ProgressPrinter::new();
-            let keys = Keys::ask(network, scope, &wanted, &|looked| progress.update(looked)).await;
+            let keys =
+                KeyListing::ask(network, scope, &wanted, &|looked| progress.update(looked)).await;
             progress.end();
             print(&keys, common.output)
         }
@@ -142,7 +143,7 @@ async fn run_query(
             bytes,
             ..
         } => {
-            let limits = Limits {
+            let limits = FetchLimits {
                 elements: *limit,
                 bytes: *bytes,
             };
@@ -161,7 +162,7 @@ async fn run_query(
         } => {
             let sample = SamplingOptions {
                 keys: *sample,
-                rate: Rate::of(pace.rate),
+                rate: ScanRateLimit::of(pace.rate),
                 separator: separators.as_ref().unwrap_or(prefix_separator).clone(),
                 limit: *limit,
             };
@@ -178,7 +179,7 @@ async fn run_query(
             print(&Clients::ask(network, scope, *limit).await, common.output)
         }
         QueryCommand::Delete { common, write, .. } => {
-            let change = Change::Delete(key);
+            let change = KeyChange::Delete(key);
             apply_change(network, scope, &change, *write, common.output).await
         }
         QueryCommand::Expire {
@@ -187,7 +188,7 @@ async fn run_query(
             write,
             ..
         } => {
-            let change = Change::Expire(key, *seconds);
+            let change = KeyChange::Expire(key, *seconds);
             apply_change(network, scope, &change, *write, common.output).await
         }
     }
@@ -195,8 +196,8 @@ async fn run_query(
 
 async fn apply_change(
     network: &impl WritableServers,
-    scope: &Scope,
-    change: &Change,
+    scope: &TargetServers,
+    change: &KeyChange,
     is_wanted: bool,
     output: OutputFormat,
 ) -> Exit {

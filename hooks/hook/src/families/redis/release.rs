@@ -15,9 +15,9 @@ use midships_model::redis::authentication::{
 };
 use midships_model::redis::replication::Role;
 use midships_model::view::ReleaseValues;
-use midships_operations_guards::Workload;
+use midships_operations_guards::DeclaredStatefulSet;
 use midships_operations_redis::{
-    Desired, Outside, ProvidedPasswords, Server, cluster_standby, release,
+    DesiredRelease, ExternalAccess, ProvidedPasswords, Server, cluster_standby, release,
 };
 use serde_json::Value;
 
@@ -57,7 +57,7 @@ pub fn secret(values: &Value) -> Option<SecretReference> {
 
 /// Checks that a cluster's certificate also works as a client certificate. The cluster bus uses
 /// mutual TLS regardless of `tls-auth-clients`.
-fn check_bus_usage(desired: &Desired, directory: &Path) -> Result<(), Problem> {
+fn check_bus_usage(desired: &DesiredRelease, directory: &Path) -> Result<(), Problem> {
     if desired.is_cluster() {
         check_client_usage(directory, FIELD)?;
     }
@@ -71,7 +71,7 @@ fn is_rejected<'a>(client: &Client, servers: impl Iterator<Item = &'a Server>) -
     block_on(async { join_all(logins).await.iter().any(is_refusal) }).unwrap_or(false)
 }
 
-impl Release for Desired {
+impl Release for DesiredRelease {
     fn addresses(&self) -> Vec<String> {
         let sentinels = self.watch().into_iter().flat_map(|watch| &watch.sentinels);
         let replication = &self.requirements.replication;
@@ -87,21 +87,19 @@ impl Release for Desired {
         (2 * used, "a rewrite stores the data twice")
     }
 
-    fn workloads(&self) -> Vec<Workload> {
+    fn workloads(&self) -> Vec<DeclaredStatefulSet> {
         let servers = self.shards.iter().map(|shard| {
-            Workload::new(
+            DeclaredStatefulSet::new(
                 "server",
                 self.stateful_set(shard.number),
                 shard.servers.len(),
             )
-            .with_pod_services(self.outside != Outside::Closed)
+            .with_pod_services(self.outside != ExternalAccess::Closed)
         });
         servers
-            .chain(
-                self.watch().map(|watch| {
-                    Workload::new("sentinel", &watch.stateful_set, watch.sentinels.len())
-                }),
-            )
+            .chain(self.watch().map(|watch| {
+                DeclaredStatefulSet::new("sentinel", &watch.stateful_set, watch.sentinels.len())
+            }))
             .collect()
     }
 

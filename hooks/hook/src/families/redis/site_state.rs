@@ -2,7 +2,7 @@
 //! Redis Cluster.
 
 use k8s_openapi::api::core::v1::ConfigMap;
-use midships_client_kubernetes::{Client, Error, Store};
+use midships_client_kubernetes::{Client, Error, JournalAndLeaseStore};
 use midships_model::redis::cluster_standby::{PROMOTED, STATUS, SUFFIX};
 use serde_json::{Value, json};
 
@@ -37,7 +37,7 @@ pub async fn write(
         .and_then(|text| serde_json::from_str::<String>(text).ok())
     {
         log::note(&format!("The standby was {report}"));
-        let store = Store::new(client.clone(), cluster);
+        let store = JournalAndLeaseStore::new(client.clone(), cluster);
         // The ConfigMap keeps the report, so a lost Event does not fail the step.
         let _ = store
             .create_warning("StandbyPromoted", &report, &identity(Clock::start()))

@@ -5,7 +5,7 @@ use std::path::Path;
 use midships_client_redis::Client;
 use midships_engine::step::Problem;
 use midships_model::redis::takeover::SourceAuthentication;
-use midships_operations_redis::Desired;
+use midships_operations_redis::DesiredRelease;
 
 use super::{credentials, tls};
 use crate::input::late_secrets;
@@ -47,7 +47,7 @@ pub fn client(group: &str, login: &SourceAuthentication) -> Result<Client, Probl
 
 /// The client for the external Redis that the release replicates from in order to replace it, if
 /// there is one.
-pub fn of_takeover(desired: &Desired) -> Option<Result<Client, Problem>> {
+pub fn of_takeover(desired: &DesiredRelease) -> Option<Result<Client, Problem>> {
     Some(client(
         "takeover",
         &desired.requirements.takeover.as_ref()?.authentication,

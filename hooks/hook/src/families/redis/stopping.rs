@@ -6,9 +6,9 @@ use std::time::{Duration, Instant};
 use k8s_openapi::api::core::v1::Pod;
 use midships_actions::stop_risk::StopRisk;
 use midships_client_kubernetes::fields::{has_condition, main_container};
-use midships_client_redis::{CallError, Client, Information};
+use midships_client_redis::{CallError, Client, InfoFields};
 use midships_model::redis::{PORT, TLS_PORT};
-use midships_operations_redis::{Desired, Server};
+use midships_operations_redis::{DesiredRelease, Server};
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -33,13 +33,13 @@ pub async fn information(
     client: &Client,
     server: &Server,
     section: &str,
-) -> Result<Information, CallError> {
+) -> Result<InfoFields, CallError> {
     let mut connection = client.connect(&server.address).await?;
-    Ok(Information::of(&connection.text(&["INFO", section]).await?))
+    Ok(InfoFields::of(&connection.text(&["INFO", section]).await?))
 }
 
 /// The servers whose data outlasts their pods.
-pub fn persistent(desired: &Desired) -> impl Iterator<Item = &Server> {
+pub fn persistent(desired: &DesiredRelease) -> impl Iterator<Item = &Server> {
     desired
         .servers()
         .filter(|_| !desired.requirements.is_ephemeral)
@@ -162,7 +162,7 @@ async fn restart_risk(client: &Client, server: &Server, needs_proof: bool) -> Op
 /// Whether the server has to save a snapshot now, to prove that it would keep its data. If the save
 /// during its shutdown failed, it would be too late to cancel the stop. That also applies without
 /// unsaved changes, because a server whose shutdown has failed accepts writes until it is killed.
-fn needs_save(info: &Information, has_no_running_peer: bool) -> bool {
+fn needs_save(info: &InfoFields, has_no_running_peer: bool) -> bool {
     let is_only_copy = has_no_running_peer
         || (info.text("role") == Some("master") && info.value("connected_slaves") == Some(0));
     info.truth("aof_enabled") == Some(false) && (StopRisk::of_redis(info).is_some() || is_only_copy)
@@ -170,7 +170,7 @@ fn needs_save(info: &Information, has_no_running_peer: bool) -> bool {
 
 /// Whether the server's shard has no other server. Its number of replicas cannot tell, because that
 /// includes a recorder, a standby and the target of a takeover.
-pub fn is_alone(desired: &Desired, server: &Server) -> bool {
+pub fn is_alone(desired: &DesiredRelease, server: &Server) -> bool {
     (desired.shards.iter()).any(|shard| matches!(&shard.servers[..], [it] if it.pod == server.pod))
 }
 

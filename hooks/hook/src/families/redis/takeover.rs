@@ -4,12 +4,12 @@
 
 use std::collections::BTreeSet;
 
-use midships_client_redis::{Client, Connection, Information};
+use midships_client_redis::{Client, Connection, InfoFields};
 use midships_engine::step::Problem;
 use midships_model::redis::replication::{Replication, Role};
-use midships_model::redis::takeover::{SourceWrites, Takeover};
+use midships_model::redis::takeover::{SourceWritePolicy, TakeoverSettings};
 use midships_model::view::ReleaseValues;
-use midships_operations_redis::Desired;
+use midships_operations_redis::DesiredRelease;
 use midships_operations_redis::standby::{CONFIG_FILE, CUTOVER_FENCE};
 use serde_json::Value;
 
@@ -22,7 +22,7 @@ const RESTORE_USER: &str = "midships-restore";
 
 /// The external Redis that a takeover replicates from, as the values describe it.
 pub struct TakeoverSource {
-    settings: Takeover,
+    settings: TakeoverSettings,
     address: String,
     is_standby: bool,
     client: Client,
@@ -46,10 +46,10 @@ impl TakeoverSource {
         // primary omit the source's host.
         let values = ReleaseValues::of(values);
         let replication: Replication = values.replication().parse()?;
-        let settings: Takeover = values.takeover().parse()?;
+        let settings: TakeoverSettings = values.takeover().parse()?;
         let is_standby = replication.role == Role::Standby;
         let has_ended =
-            replication.role == Role::Primary && settings.source_writes == SourceWrites::Stop;
+            replication.role == Role::Primary && settings.source_writes == SourceWritePolicy::Stop;
         let client = source::client("takeover", &settings.authentication).ok()?;
         ((settings.enabled || has_ended) && !replication.primary_host.is_empty()).then(|| Self {
             address: format!("{}:{}", replication.primary_host, replication.primary_port),
@@ -62,7 +62,7 @@ impl TakeoverSource {
 
     /// Records the servers of the release that takes over, because the source's address may resolve
     /// to them later.
-    pub(crate) fn replaced_by(mut self, release: &Desired, access: &SecretMounts) -> Self {
+    pub(crate) fn replaced_by(mut self, release: &DesiredRelease, access: &SecretMounts) -> Self {
         let addresses = release.servers().map(|server| server.address.clone());
         self.own = (addresses.collect(), credentials::client(access).ok());
         self
@@ -142,16 +142,14 @@ impl TakeoverSource {
 
     /// Connects to the source's servers that respond. Returns none if the source's address now
     /// resolves to this release.
-    async fn servers(&self) -> Vec<(String, Connection, Information)> {
-        let (mut found, mut pending) = (
-            Vec::<(_, _, Information)>::new(),
-            vec![self.address.clone()],
-        );
+    async fn servers(&self) -> Vec<(String, Connection, InfoFields)> {
+        let (mut found, mut pending) =
+            (Vec::<(_, _, InfoFields)>::new(), vec![self.address.clone()]);
         while let Some(address) = pending.pop() {
             let Ok(mut server) = self.client.connect(&address).await else {
                 continue;
             };
-            let info = Information::of(&server.text(&["INFO", "all"]).await.unwrap_or_default());
+            let info = InfoFields::of(&server.text(&["INFO", "all"]).await.unwrap_or_default());
             let is_known = found
                 .iter()
                 .any(|known| known.2.text("run_id") == info.text("run_id"));
@@ -168,7 +166,7 @@ impl TakeoverSource {
 
     /// Whether a server belongs to this release. The source's credentials are tried too, because an
     /// upgrade may be changing the release's own.
-    async fn is_own(&self, server: &Information) -> bool {
+    async fn is_own(&self, server: &InfoFields) -> bool {
         if server.text("config_file") != Some(CONFIG_FILE) {
             return false;
         }
@@ -176,7 +174,7 @@ impl TakeoverSource {
             for client in self.own.1.iter().chain([&self.client]) {
                 if let Ok(mut own) = client.connect(address).await
                     && let Ok(info) = own.text(&["INFO", "server"]).await
-                    && Information::of(&info).text("run_id") == server.text("run_id")
+                    && InfoFields::of(&info).text("run_id") == server.text("run_id")
                 {
                     return true;
                 }
@@ -196,7 +194,7 @@ impl TakeoverSource {
                 .lines()
                 .filter(|line| !line.contains(" name=sentinel-"))
                 .count();
-            if self.settings.source_writes == SourceWrites::Stop
+            if self.settings.source_writes == SourceWritePolicy::Stop
                 && info.text("role") == Some("master")
                 && !is_fenced(&mut server).await
             {
@@ -226,7 +224,7 @@ async fn is_fenced(server: &mut Connection) -> bool {
 }
 
 /// The successful write commands in a server's statistics. A restart resets them, and loading the data does not count.
-async fn writes(server: &mut Connection, info: &Information) -> u64 {
+async fn writes(server: &mut Connection, info: &InfoFields) -> u64 {
     let mut total = 0;
     for (name, line) in info
         .all()

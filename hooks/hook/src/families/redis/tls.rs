@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use midships_client_redis::{Identity, TlsError};
+use midships_client_redis::{ClientCertificate, TlsError};
 use midships_engine::step::Problem;
 use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY, PRIVATE_KEY};
 
@@ -16,21 +16,21 @@ use crate::input::certificates::{authorities, certificates, private_key, unusabl
 /// Fails if a file is missing or invalid.
 pub fn encryption(
     directory: Option<&Path>,
-) -> Result<Option<midships_client_redis::Encryption>, Problem> {
+) -> Result<Option<midships_client_redis::TlsClientConfig>, Problem> {
     let Some(directory) = directory else {
         return Ok(None);
     };
     let authorities = authorities(directory)?;
     // Jobs mount the certificate without its private key, so they present no client certificate.
     let identity = if directory.join(PRIVATE_KEY).exists() {
-        Some(Identity {
+        Some(ClientCertificate {
             chain: certificates(directory, CERTIFICATE_KEY)?,
             key: private_key(directory)?,
         })
     } else {
         None
     };
-    let encryption = midships_client_redis::Encryption::trusting(&authorities, identity);
+    let encryption = midships_client_redis::TlsClientConfig::trusting(&authorities, identity);
     encryption.map(Some).map_err(|error| match error {
         TlsError::Identity {
             source: rustls::Error::InvalidCertificate(_),

@@ -7,20 +7,20 @@ use futures::future::join_all;
 use midships_backup_brokers::rocketmq::accounts::AccountStore;
 use midships_client_kubernetes as kubernetes;
 use midships_client_rocketmq as client;
-use midships_engine::step::{Problem, Unanswered};
+use midships_engine::step::{Problem, RequestFailure};
 use midships_engine::world::CommandFault;
-use midships_operations_rocketmq::copies::comparison::Comparison;
+use midships_operations_rocketmq::copies::comparison::ReplicaComparison;
 use midships_operations_rocketmq::view::ID_SETTING;
-use midships_operations_rocketmq::{Answer, Broker, Command, Desired, Query};
+use midships_operations_rocketmq::{Answer, Broker, Command, DesiredRelease, Query};
 use midships_questions_releases::commit_log::CommitLog;
-use midships_questions_releases::replicas::{self, Peer};
+use midships_questions_releases::replicas::{self, BrokerConnection};
 use tokio::sync::Mutex;
 
 use crate::engine::adapter::{self, Adapter, PodRemoval, ServerCallError as _};
 use crate::engine::log_saver::pods_removed_by;
 
 /// The addresses of a release's brokers and name servers.
-pub fn addresses(desired: &Desired) -> Vec<String> {
+pub fn addresses(desired: &DesiredRelease) -> Vec<String> {
     let brokers = desired.brokers.iter().map(|broker| &broker.address);
     brokers.chain(&desired.name_servers).cloned().collect()
 }
@@ -30,7 +30,7 @@ pub fn addresses(desired: &Desired) -> Vec<String> {
 pub struct RocketmqAdapter {
     client: Arc<client::Client>,
     credentials: Option<client::Credentials>,
-    encryption: Option<client::Encryption>,
+    encryption: Option<client::TlsSettings>,
     /// Maps a pod and its reported start time to its original start time. See
     /// [`Self::keeping_boot`].
     boots: Arc<Mutex<BTreeMap<(String, u64), u64>>>,
@@ -40,7 +40,7 @@ impl RocketmqAdapter {
     /// Creates an adapter whose calls end within the timeout of a command.
     pub fn new(
         credentials: Option<client::Credentials>,
-        encryption: Option<client::Encryption>,
+        encryption: Option<client::TlsSettings>,
     ) -> Self {
         Self {
             client: Arc::new(
@@ -66,8 +66,8 @@ impl RocketmqAdapter {
     }
 
     /// Wraps a broker for a comparison of its queues and metadata.
-    pub fn peer<'a>(&'a self, broker: &'a Broker) -> Peer<'a> {
-        Peer::new(&self.client, &broker.address, &broker.pod)
+    pub fn peer<'a>(&'a self, broker: &'a Broker) -> BrokerConnection<'a> {
+        BrokerConnection::new(&self.client, &broker.address, &broker.pod)
     }
 
     /// Compares a replica's queues and metadata with its master's. Only one comparison runs at a
@@ -77,7 +77,7 @@ impl RocketmqAdapter {
         kubernetes: &kubernetes::Client,
         replica: &Broker,
         master: &Broker,
-    ) -> Result<Comparison, Unanswered> {
+    ) -> Result<ReplicaComparison, RequestFailure> {
         static TURN: Mutex<()> = Mutex::const_new(());
         let (_turn, servers) = (TURN.lock().await, self.pooled());
         let compared = Box::pin(replicas::compare(
@@ -86,19 +86,19 @@ impl RocketmqAdapter {
             servers.peer(master),
         ))
         .await;
-        compared.map_err(|refusal| Unanswered {
+        compared.map_err(|refusal| RequestFailure {
             object: format!("pod {}", replica.pod),
             why: format!("cannot be compared with its master: {refusal}"),
         })
     }
 
     /// Whether a broker acts as a master.
-    pub async fn is_master(&self, broker: &Broker) -> Result<bool, Unanswered> {
+    pub async fn is_master(&self, broker: &Broker) -> Result<bool, RequestFailure> {
         Ok(self.setting(broker, ID_SETTING).await? == "0")
     }
 
     /// One setting of a running broker, or an empty text if it has no such setting.
-    pub async fn setting(&self, broker: &Broker, key: &str) -> Result<String, Unanswered> {
+    pub async fn setting(&self, broker: &Broker, key: &str) -> Result<String, RequestFailure> {
         match self
             .call(broker, client::Request::BrokerConfiguration)
             .await?
@@ -106,7 +106,7 @@ impl RocketmqAdapter {
             client::Reply::Configuration(mut settings) => {
                 Ok(settings.remove(key).unwrap_or_default())
             }
-            _ => Err(Unanswered {
+            _ => Err(RequestFailure {
                 object: format!("pod {}", broker.pod),
                 why: "it did not report its configuration".to_owned(),
             }),
@@ -156,7 +156,7 @@ impl RocketmqAdapter {
         &self,
         broker: &Broker,
         request: client::Request,
-    ) -> Result<client::Reply, Unanswered> {
+    ) -> Result<client::Reply, RequestFailure> {
         let answer = self.client.call(&broker.address, &request).await;
         answer
             .map(|answer| answer.reply)
@@ -170,7 +170,7 @@ impl RocketmqAdapter {
         topic: &str,
         queue: u32,
         is_end: bool,
-    ) -> Result<u64, Unanswered> {
+    ) -> Result<u64, RequestFailure> {
         let topic = topic.to_owned();
         let request = client::MessageRequest::Bound {
             topic,
@@ -179,7 +179,7 @@ impl RocketmqAdapter {
         };
         match self.client.call_for_messages(address, &request).await {
             Ok(client::MessageReply::Offset(offset)) => Ok(offset),
-            Ok(_) => Err(Unanswered {
+            Ok(_) => Err(RequestFailure {
                 object: address.to_owned(),
                 why: "it did not report a queue's offset".to_owned(),
             }),
@@ -192,7 +192,7 @@ impl RocketmqAdapter {
         &self,
         controllers: &'a [String],
         group: &str,
-    ) -> Result<(&'a String, Option<client::Election>), Unanswered> {
+    ) -> Result<(&'a String, Option<client::MasterElectionState>), RequestFailure> {
         let request = client::Request::Elections {
             groups: [group.to_owned()].into(),
         };
@@ -211,14 +211,14 @@ impl RocketmqAdapter {
                 }
                 _ => None,
             });
-        found.ok_or_else(|| Unanswered {
+        found.ok_or_else(|| RequestFailure {
             object: "the controllers".to_owned(),
             why: "none of them leads, which needs a majority".to_owned(),
         })
     }
 
     /// Reads the offsets of a broker's commit log, and the broker's start time.
-    pub async fn commit_log(&self, broker: &Broker) -> Result<CommitLog, Unanswered> {
+    pub async fn commit_log(&self, broker: &Broker) -> Result<CommitLog, RequestFailure> {
         let log = match self
             .call(broker, client::Request::RuntimeInformation)
             .await?
@@ -226,7 +226,7 @@ impl RocketmqAdapter {
             client::Reply::Runtime(table) => CommitLog::of(&table),
             _ => None,
         };
-        let mut log = log.ok_or_else(|| Unanswered {
+        let mut log = log.ok_or_else(|| RequestFailure {
             object: format!("pod {}", broker.pod),
             why: "it did not report its commit log offset".to_owned(),
         })?;
@@ -269,8 +269,8 @@ fn unanswered(
         why,
         remedy,
     }: Problem,
-) -> Unanswered {
-    Unanswered {
+) -> RequestFailure {
+    RequestFailure {
         object,
         why: format!("{why}; {remedy}"),
     }
@@ -285,7 +285,7 @@ impl Adapter for RocketmqAdapter {
         &self,
         kubernetes: &kubernetes::Client,
         query: &Query,
-    ) -> Result<Answer, Unanswered> {
+    ) -> Result<Answer, RequestFailure> {
         match query {
             Query::Kubernetes(query) => kubernetes
                 .ask(query)

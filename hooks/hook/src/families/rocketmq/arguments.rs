@@ -3,7 +3,7 @@
 use clap::{ArgGroup, Args, Subcommand};
 use jiff::Timestamp;
 use midships_actions::rocketmq::destination::ConsumerType;
-use midships_actions::rocketmq::reset::{Position, Target};
+use midships_actions::rocketmq::reset::{ResetPosition, ResetTarget};
 
 use crate::backup::times;
 use crate::input::arguments::{OutputFormat, SecretMounts, address};
@@ -162,23 +162,23 @@ pub struct ResetOffsetArguments {
     pub topic: Option<String>,
     /// `start`, `end`, or a time: RFC 3339, or such as "10m ago"
     #[arg(long, visible_alias = "at", value_name = "WHERE", value_parser = target, required_unless_present = "offsets", conflicts_with = "offsets")]
-    pub to: Option<Target>,
+    pub to: Option<ResetTarget>,
     /// Exact offsets, as in the printed undo command
     #[arg(long, value_name = "TOPIC/BROKER/QUEUE=OFFSET", value_delimiter = ',')]
-    pub offsets: Vec<Position>,
+    pub offsets: Vec<ResetPosition>,
     #[command(flatten)]
     pub approval: ApprovalFlags,
 }
 
-fn target(text: &str) -> Result<Target, String> {
+fn target(text: &str) -> Result<ResetTarget, String> {
     Ok(match text {
-        "start" => Target::Start,
-        "end" => Target::End,
+        "start" => ResetTarget::Start,
+        "end" => ResetTarget::End,
         time => match times::parse(time).map_err(|why| format!("{why}; or `start` or `end`"))? {
             future if future > Timestamp::now() => {
                 return Err("it is in the future; to skip all messages, use `end`".to_owned());
             }
-            time => Target::Time(time.as_millisecond()),
+            time => ResetTarget::Time(time.as_millisecond()),
         },
     })
 }

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use midships_backup_brokers::messages::Brokers;
-use midships_backup_brokers::rocketmq::Rocketmq;
+use midships_backup_brokers::messages::BrokerEndpoints;
+use midships_backup_brokers::rocketmq::RocketmqMetadataClient;
 use midships_client_rocketmq::{Client, Timeouts};
 use midships_engine::step::Problem;
 use midships_model::rocketmq;
-use midships_operations_rocketmq::{Broker, Desired};
+use midships_operations_rocketmq::{Broker, DesiredRelease};
 
 use super::wanted::ClusterValues;
 use super::{credentials, tls};
@@ -30,8 +30,11 @@ pub(super) fn subject(
 }
 
 /// Creates the client that exports and imports a release's metadata.
-pub fn metadata(file: &ClusterValues, access: &SecretMounts) -> Result<Rocketmq, Problem> {
-    Ok(Rocketmq {
+pub fn metadata(
+    file: &ClusterValues,
+    access: &SecretMounts,
+) -> Result<RocketmqMetadataClient, Problem> {
+    Ok(RocketmqMetadataClient {
         client: client(Client::new(TIMEOUTS), file, access)?,
         credentials: credentials::read(access.credentials.as_deref())?,
         desired: file.desired(),
@@ -40,11 +43,11 @@ pub fn metadata(file: &ClusterValues, access: &SecretMounts) -> Result<Rocketmq,
 
 /// Creates the broker clients for the backup and restore of messages. Their calls are retried, so
 /// they have shorter timeouts.
-pub fn brokers(file: &ClusterValues, access: &SecretMounts) -> Result<Brokers, Problem> {
+pub fn brokers(file: &ClusterValues, access: &SecretMounts) -> Result<BrokerEndpoints, Problem> {
     let desired = file.desired();
     let addresses =
         groups(&desired).map(|group| group.iter().map(|broker| broker.address.clone()).collect());
-    Ok(Brokers::new(
+    Ok(BrokerEndpoints::new(
         client(
             Client::reusing_connections(Timeouts::default()),
             file,
@@ -55,7 +58,7 @@ pub fn brokers(file: &ClusterValues, access: &SecretMounts) -> Result<Brokers, P
 }
 
 /// The brokers of each group.
-pub fn groups(desired: &Desired) -> impl Iterator<Item = &[Broker]> {
+pub fn groups(desired: &DesiredRelease) -> impl Iterator<Item = &[Broker]> {
     desired
         .brokers
         .chunk_by(|one, other| one.name == other.name)

@@ -10,7 +10,7 @@ use midships_client_rocketmq::{
     Answer, CallError, Client, Message, Reply, Request, Timeouts, TopicConfiguration, TopicRoute,
 };
 use midships_operations_rocketmq::view::ID_SETTING;
-use midships_operations_rocketmq::{Broker, Desired};
+use midships_operations_rocketmq::{Broker, DesiredRelease};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::Instant;
 
@@ -130,7 +130,7 @@ struct HealthCheck {
     /// The certificate that the servers must present, if they use TLS.
     presented: Option<ServerCertificate>,
     clock: Clock,
-    desired: Desired,
+    desired: DesiredRelease,
     /// The masters on which the test topic may have been created.
     given: Vec<Broker>,
     faults: Vec<String>,
@@ -535,7 +535,7 @@ fn unexpected(reply: &Reply) -> String {
 mod tests {
     use std::collections::BTreeMap;
 
-    use midships_client_rocketmq::QueueRange;
+    use midships_client_rocketmq::TopicQueueSettings;
 
     use super::*;
 
@@ -553,7 +553,7 @@ mod tests {
 
     #[test]
     fn a_closed_master_is_told_from_one_that_is_not_listed_yet() {
-        let range = |permission, write_queues| QueueRange {
+        let range = |permission, write_queues| TopicQueueSettings {
             read_queues: 1,
             write_queues,
             permission,

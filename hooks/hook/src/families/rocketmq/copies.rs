@@ -8,9 +8,9 @@ use midships_client_kubernetes::{Answer, Client, Query};
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::Problem;
 use midships_model::rocketmq::Values;
-use midships_operations_rocketmq::copies::comparison::Mismatch;
-use midships_operations_rocketmq::{Broker, Desired};
-use midships_operations_workloads::discard::{self, Lineage, LogRange, Risk};
+use midships_operations_rocketmq::copies::comparison::ReplicaMismatchKind;
+use midships_operations_rocketmq::{Broker, DesiredRelease};
+use midships_operations_workloads::discard::{self, DataLossRisk, LogComparison, LogRange};
 use midships_questions_releases::commit_log::{self, CommitLog};
 use midships_questions_releases::long_stop;
 
@@ -22,21 +22,21 @@ use crate::output::log;
 /// The commit log states of a replica and its master when they were compared, and the result of
 /// that comparison.
 #[derive(Clone)]
-struct LogComparison {
+struct CachedComparison {
     replica: CommitLog,
     master: CommitLog,
-    lineage: Lineage,
+    lineage: LogComparison,
 }
 
-impl LogComparison {
+impl CachedComparison {
     /// Returns whether the earlier comparison still holds for these newer commit log states. The
     /// logs can diverge only if the master restarts, or writes at offsets that the replica already
     /// has.
-    fn lineage(&self, replica: &CommitLog, master: &CommitLog) -> Lineage {
+    fn lineage(&self, replica: &CommitLog, master: &CommitLog) -> LogComparison {
         if (replica.boot, master.boot) != (self.replica.boot, self.master.boot) {
-            Lineage::Unknown
+            LogComparison::Unknown
         } else if self.replica.end > self.master.end && master.end > self.master.end {
-            Lineage::Diverged
+            LogComparison::Diverged
         } else {
             self.lineage
         }
@@ -47,7 +47,7 @@ impl LogComparison {
 pub struct LogComparisons {
     servers: RocketmqAdapter,
     retention: Duration,
-    compared: RefCell<BTreeMap<String, LogComparison>>,
+    compared: RefCell<BTreeMap<String, CachedComparison>>,
 }
 
 impl LogComparisons {
@@ -68,11 +68,11 @@ impl LogComparisons {
     }
 
     /// Whether a replica's log is still known to match its master's, given these newer reports.
-    pub fn lineage(&self, pod: &str, replica: &CommitLog, master: &CommitLog) -> Lineage {
+    pub fn lineage(&self, pod: &str, replica: &CommitLog, master: &CommitLog) -> LogComparison {
         self.compared
             .borrow()
             .get(pod)
-            .map_or(Lineage::Unknown, |comparison| {
+            .map_or(LogComparison::Unknown, |comparison| {
                 comparison.lineage(replica, master)
             })
     }
@@ -84,7 +84,7 @@ impl LogComparisons {
         client: &Client,
         replica: &Broker,
         master: &Broker,
-    ) -> Option<Result<(), Risk>> {
+    ) -> Option<Result<(), DataLossRisk>> {
         let (copy, original) = (
             self.servers.commit_log(replica).await.ok()?,
             self.servers.commit_log(master).await.ok()?,
@@ -105,22 +105,22 @@ impl LogComparisons {
         )
         .await
         {
-            Ok(false) => Lineage::Shared,
-            Ok(true) => Lineage::Diverged,
+            Ok(false) => LogComparison::Shared,
+            Ok(true) => LogComparison::Diverged,
             Err(refusal) => {
                 log::note(&format!("WARNING: cannot compare {subject}: {refusal}"));
                 // A replica that has all of the master's bytes and cannot index them has diverged.
                 if copy.end == original.end && copy.unindexed > 0 {
-                    Lineage::Diverged
+                    LogComparison::Diverged
                 } else {
-                    Lineage::Unknown
+                    LogComparison::Unknown
                 }
             }
         };
         let checked = discard::check(self.extent(&copy), self.extent(&original), lineage);
         self.compared.borrow_mut().insert(
             replica.pod.clone(),
-            LogComparison {
+            CachedComparison {
                 replica: copy,
                 master: original,
                 lineage,
@@ -136,7 +136,7 @@ impl LogComparisons {
         // revision without replicas may lack `pods/exec`, and a rollback to that revision must
         // remain possible.
         if master.is_master()
-            && let Err(risk @ (Risk::Diverged | Risk::Older)) =
+            && let Err(risk @ (DataLossRisk::Diverged | DataLossRisk::Older)) =
                 self.compare(client, replica, master).await?
         {
             return Some(risk.against(&master.pod));
@@ -145,7 +145,7 @@ impl LogComparisons {
         let compared = self.servers.compare(client, replica, master).await;
         let text = compared.map_or_else(
             |fault| Some(format!("{}, so retry first", fault.why)),
-            |found| found.describe(Mismatch::Surplus),
+            |found| found.describe(ReplicaMismatchKind::Surplus),
         )?;
         Some(format!("it {text}"))
     }
@@ -155,7 +155,7 @@ impl LogComparisons {
     pub async fn check_removed_replicas(
         &self,
         client: &Client,
-        desired: &Desired,
+        desired: &DesiredRelease,
     ) -> Result<(), Failure> {
         if desired.drain.discard_unread {
             return Ok(());
@@ -209,26 +209,26 @@ mod tests {
 
     #[test]
     fn a_comparison_holds_until_a_broker_restarts_or_the_master_overwrites_what_the_replica_has() {
-        let compared = |replica| LogComparison {
+        let compared = |replica| CachedComparison {
             replica: log(replica, 1),
             master: log(100, 1),
-            lineage: Lineage::Shared,
+            lineage: LogComparison::Shared,
         };
         assert_eq!(
             compared(90).lineage(&log(500, 1), &log(500, 1)),
-            Lineage::Shared
+            LogComparison::Shared
         );
         assert_eq!(
             compared(90).lineage(&log(500, 1), &log(500, 2)),
-            Lineage::Unknown
+            LogComparison::Unknown
         );
         assert_eq!(
             compared(120).lineage(&log(120, 1), &log(100, 1)),
-            Lineage::Shared
+            LogComparison::Shared
         );
         assert_eq!(
             compared(120).lineage(&log(120, 1), &log(120, 1)),
-            Lineage::Diverged
+            LogComparison::Diverged
         );
     }
 }

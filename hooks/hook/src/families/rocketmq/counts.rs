@@ -1,6 +1,6 @@
 //! Counts the topics, consumer groups and messages that must outlast a stop.
 
-use midships_operations_rocketmq::Desired;
+use midships_operations_rocketmq::DesiredRelease;
 use midships_questions_releases::replicas::totals;
 
 use super::adapter::RocketmqAdapter;
@@ -9,7 +9,7 @@ use crate::families::counts::DataCount;
 use crate::output::log;
 
 /// Counts the topics, consumer groups and messages of each broker group whose master responds.
-pub async fn counts(servers: &RocketmqAdapter, desired: &Desired) -> Vec<DataCount> {
+pub async fn counts(servers: &RocketmqAdapter, desired: &DesiredRelease) -> Vec<DataCount> {
     let (servers, mut counts) = (servers.pooled(), Vec::new());
     for group in groups(desired) {
         let name = &group[0].name;

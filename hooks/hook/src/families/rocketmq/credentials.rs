@@ -12,7 +12,7 @@ use midships_model::rocketmq::access_control::{
     SECRET_KEY_MARKS, SHORTEST_OF_ACCOUNTS, is_credential,
 };
 use midships_operations_rocketmq::Broker;
-use midships_operations_rocketmq::transfer_topic::wish::{Selection, TransferRequest};
+use midships_operations_rocketmq::transfer_topic::wish::{BrokerGroupFilter, TransferRequest};
 
 use super::wanted::DesiredRelease;
 
@@ -202,7 +202,7 @@ pub async fn masters_of(client: &Client, wish: &TransferRequest) -> Vec<Broker> 
         })
         .collect();
     let lists: Vec<_> = lists.iter().collect();
-    let of = |side: &Selection| side.masters(&lists);
+    let of = |side: &BrokerGroupFilter| side.masters(&lists);
     [of(&wish.source), of(&wish.target)].concat()
 }
 

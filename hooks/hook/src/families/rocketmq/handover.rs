@@ -9,11 +9,11 @@ use std::time::{Duration, Instant};
 use futures::{StreamExt, stream};
 use midships_client_kubernetes::Client;
 use midships_client_rocketmq::system::is_system_group;
-use midships_operations_members::Member;
+use midships_operations_members::GroupMember;
 use midships_operations_rocketmq::Broker;
-use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
-use midships_operations_rocketmq::copies::queue_ends::Position;
-use midships_questions_releases::replicas::Tables;
+use midships_operations_rocketmq::copies::comparison::{ReplicaComparison, ReplicaMismatchKind};
+use midships_operations_rocketmq::copies::queue_ends::CommittedOffset;
+use midships_questions_releases::replicas::BrokerMetadata;
 
 use super::adapter::RocketmqAdapter;
 use super::store::files::{CopyResult, fault};
@@ -41,7 +41,12 @@ struct ReplicaCatchUpProgress {
 
 impl ReplicaCatchUpProgress {
     /// Whether the replica would deliver scheduled messages again that the master has delivered.
-    fn repeats(&mut self, master: &Tables, replica: &Tables, current: Duration) -> bool {
+    fn repeats(
+        &mut self,
+        master: &BrokerMetadata,
+        replica: &BrokerMetadata,
+        current: Duration,
+    ) -> bool {
         if self.delays != replica.delays {
             (self.delays, self.delays_fetched) = (replica.delays.clone(), Some(Instant::now()));
         }
@@ -64,7 +69,7 @@ impl ReplicaCatchUpProgress {
 #[derive(Default)]
 struct SwitchoverState {
     /// The start times of both brokers at their comparison, and its result.
-    compared: Option<([u64; 2], Result<Comparison, String>)>,
+    compared: Option<([u64; 2], Result<ReplicaComparison, String>)>,
     /// A difference that was found after the comparison, and that prevents a switchover.
     obstacle: Option<String>,
     fenced: Option<ReplicaCatchUpProgress>,
@@ -74,7 +79,7 @@ struct SwitchoverState {
 impl SwitchoverState {
     /// Refuses the switchover if the replica still lacks metadata after two fetch intervals. It
     /// will not catch up then, so the master must not stay read-only for it.
-    fn limit_wait(&mut self, member: &mut Member) {
+    fn limit_wait(&mut self, member: &mut GroupMember) {
         if self
             .waiting_since
             .get_or_insert_with(Instant::now)
@@ -131,10 +136,10 @@ impl SwitchoverTracker {
         )
     }
 
-    async fn tables(&self, [replica, master]: [&Broker; 2]) -> Result<[Tables; 2], String> {
+    async fn tables(&self, [replica, master]: [&Broker; 2]) -> Result<[BrokerMetadata; 2], String> {
         let servers = self.servers.pooled();
         let read = async |broker| {
-            Box::pin(Tables::read(servers.peer(broker)))
+            Box::pin(BrokerMetadata::read(servers.peer(broker)))
                 .await
                 .map_err(|refusal| format!("cannot be compared: {refusal}"))
         };
@@ -146,7 +151,7 @@ impl SwitchoverTracker {
         let started = Instant::now();
         while started.elapsed() < FETCH
             && let Ok([copy, own]) = self.tables(pair).await
-            && let Some(text) = own.compare(&copy).describe(Mismatch::Lagging)
+            && let Some(text) = own.compare(&copy).describe(ReplicaMismatchKind::Lagging)
         {
             log::note(&format!("waiting: pod {} {text}", pair[0].pod));
             tokio::time::sleep(POLL).await;
@@ -187,7 +192,7 @@ impl SwitchoverTracker {
         &self,
         pair: [&Broker; 2],
         boots: [u64; 2],
-        member: &mut Member,
+        member: &mut GroupMember,
     ) -> Option<String> {
         member.uncompared = self.lacks_comparison(pair).then(|| {
             "has not been compared with its master, because one of them did not respond".to_owned()
@@ -201,7 +206,7 @@ impl SwitchoverTracker {
                     None
                 }
                 (compared, Ok(found)) => {
-                    member.surplus = found.describe(Mismatch::Surplus);
+                    member.surplus = found.describe(ReplicaMismatchKind::Surplus);
                     member.uncompared = found
                         .unlisted
                         .as_ref()
@@ -217,7 +222,7 @@ impl SwitchoverTracker {
                         };
                         member.mismatch = lasting.or_else(|| handover.obstacle.clone());
                     }
-                    found.describe(Mismatch::Unreplicated)
+                    found.describe(ReplicaMismatchKind::Unreplicated)
                 }
             }
         })
@@ -225,7 +230,7 @@ impl SwitchoverTracker {
 
     /// If the master `is_fenced`, records in `member` which of its metadata the replica still
     /// lacks.
-    pub async fn follow(&self, pair: [&Broker; 2], is_fenced: bool, member: &mut Member) {
+    pub async fn follow(&self, pair: [&Broker; 2], is_fenced: bool, member: &mut GroupMember) {
         if !is_fenced {
             return self.with(pair, |it| (it.fenced, it.waiting_since) = (None, None));
         }
@@ -253,7 +258,7 @@ impl SwitchoverTracker {
             let repeats = fenced
                 .repeats(&own, &copy, current)
                 .then(|| "has not fetched which scheduled messages are delivered".to_owned());
-            member.backlog = found.describe(Mismatch::Lagging).or(repeats);
+            member.backlog = found.describe(ReplicaMismatchKind::Lagging).or(repeats);
             member.lacks_offsets = fenced
                 .offsets_copied
                 .is_none_or(|time| time.elapsed() > current)
@@ -267,7 +272,7 @@ impl SwitchoverTracker {
     pub async fn copy_offsets(&self, pair @ [replica, _]: [&Broker; 2]) -> CopyResult {
         let [copy, own] = self.tables(pair).await.map_err(|why| fault(replica, why))?;
         let (servers, positions) = (self.servers.pooled(), own.unfetched_offsets(&copy));
-        let commit = async |position: &Position| {
+        let commit = async |position: &CommittedOffset| {
             // Ignore failures for system consumer groups, because a broker accepts no commit for
             // some of them.
             let committed = queues::commit(&servers, replica, position, position.offset).await;

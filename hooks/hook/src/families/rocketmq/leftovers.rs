@@ -1,11 +1,11 @@
 //! The topics, consumer groups and settings that a rollback leaves. A setting that the values omit keeps its value on the brokers.
 
 use midships_engine::step::Problem;
-use midships_model::change::Change;
+use midships_model::change::FieldChange;
 
 use crate::families::leftovers::{RollbackLeftovers, entries, name};
 
-pub fn of(changes: &[Change]) -> RollbackLeftovers {
+pub fn of(changes: &[FieldChange]) -> RollbackLeftovers {
     let mut found = RollbackLeftovers::default();
     for (path, kind) in [("topics", "topic"), ("consumerGroups", "consumer group")] {
         for (old, new) in entries(changes, path) {

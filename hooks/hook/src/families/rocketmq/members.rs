@@ -5,14 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::{LocalBoxFuture, join_all};
 use midships_client_kubernetes as kubernetes;
-use midships_client_rocketmq::{Client, Election, Reply, Request};
-use midships_engine::step::Unanswered;
+use midships_client_rocketmq::{Client, MasterElectionState, Reply, Request};
+use midships_engine::step::RequestFailure;
 use midships_engine::world::CommandFault;
-use midships_operations_members::{Group, Kind, Lineage, Member, Role, ServerInstruction};
+use midships_operations_members::{
+    GroupKind, GroupMember, LogComparison, ReplicationGroup, ReplicationRole, ServerInstruction,
+};
 use midships_operations_rocketmq::view::{
     ALL_IN_SYNC_SETTING, ID_SETTING, OPEN, PERMISSION_SETTING, READ_ONLY, REFUSE_UNTIL_SETTING,
 };
-use midships_operations_rocketmq::{Broker, Desired};
+use midships_operations_rocketmq::{Broker, DesiredRelease};
 use midships_questions_releases::commit_log::CommitLog;
 
 use super::adapter::RocketmqAdapter;
@@ -28,7 +30,7 @@ const SMALL_LAG: u64 = 16 << 20;
 
 /// The servers of a RocketMQ release.
 pub struct RocketmqMembers {
-    pub desired: Desired,
+    pub desired: DesiredRelease,
     pub servers: RocketmqAdapter,
     pub copies: LogComparisons,
     pub handovers: SwitchoverTracker,
@@ -50,7 +52,7 @@ impl RocketmqMembers {
     }
 
     /// The leading controller, and its election record for a broker's group.
-    async fn election(&self, broker: &Broker) -> Option<(&String, Election)> {
+    async fn election(&self, broker: &Broker) -> Option<(&String, MasterElectionState)> {
         let (leader, election) = self
             .servers
             .election(&self.desired.controllers, &broker.name)
@@ -61,8 +63,8 @@ impl RocketmqMembers {
 
     async fn describe(
         &self,
-        member: &mut Member,
-        election: Option<&Election>,
+        member: &mut GroupMember,
+        election: Option<&MasterElectionState>,
     ) -> Option<CommitLog> {
         let broker = self.broker(&member.pod)?;
         member.is_mirrored = broker.is_master() && self.desired.synchronous;
@@ -104,18 +106,18 @@ impl RocketmqMembers {
         if election.is_some() {
             // With controllers, a broker cannot have diverged, because it truncates its commit log
             // to match the elected master's.
-            member.lineage = Lineage::Shared;
+            member.lineage = LogComparison::Shared;
         }
         member.fenced_until = settings
             .get(REFUSE_UNTIL_SETTING)
             .and_then(|time| time.parse().ok())
             .filter(|time| *time > 0);
         member.role = match settings.get(ID_SETTING)?.parse::<i64>().ok()? {
-            0 => Role::Master,
-            1.. => Role::Replica {
+            0 => ReplicationRole::Master,
+            1.. => ReplicationRole::Replica {
                 is_in_sync: election.is_some_and(|election| broker.is_in_sync(election)),
             },
-            _ => Role::Unknown,
+            _ => ReplicationRole::Unknown,
         };
         Some(log)
     }
@@ -138,12 +140,12 @@ impl RocketmqMembers {
     /// Records in `members` how each replica's queues and metadata differ from its master's.
     async fn describe_handovers(
         &self,
-        members: &mut [Member],
+        members: &mut [GroupMember],
         logs: &[Option<CommitLog>],
     ) -> Option<()> {
         let index = members
             .iter()
-            .position(|member| member.role == Role::Master)?;
+            .position(|member| member.role == ReplicationRole::Master)?;
         let (master, boot) = (
             self.broker(&members[index].pod)?,
             logs[index].as_ref().map_or(0, |it| it.boot),
@@ -217,17 +219,17 @@ impl RocketmqMembers {
 }
 
 impl ReplicaGroupClient for RocketmqMembers {
-    fn groups(&self) -> Vec<Group> {
+    fn groups(&self) -> Vec<ReplicationGroup> {
         let desired = &self.desired;
         let kind = if desired.is_elected() {
-            Kind::Elected
+            GroupKind::Elected
         } else {
-            Kind::Fixed
+            GroupKind::Fixed
         };
         let names: BTreeSet<_> = desired.brokers.iter().map(|broker| &broker.name).collect();
         let brokers = names.into_iter().map(|name| {
             let members = desired.brokers.iter().filter(|broker| broker.name == *name);
-            Group::new(
+            ReplicationGroup::new(
                 format!("broker group {name}"),
                 kind,
                 members.map(|broker| broker.pod.clone()),
@@ -236,21 +238,24 @@ impl ReplicaGroupClient for RocketmqMembers {
         let pods = |set: String, count| (0..count).map(move |ordinal| format!("{set}-{ordinal}"));
         brokers
             .chain([
-                Group::new(
+                ReplicationGroup::new(
                     "the controllers",
-                    Kind::Voters,
+                    GroupKind::Voters,
                     pods(desired.controller_set(), desired.controllers.len()),
                 ),
-                Group::new(
+                ReplicationGroup::new(
                     "the name servers",
-                    Kind::Peers,
+                    GroupKind::Peers,
                     pods(desired.name_server_set(), desired.own_name_servers.len()),
                 ),
             ])
             .collect()
     }
 
-    fn observe<'a>(&'a self, group: &'a mut Group) -> LocalBoxFuture<'a, Result<(), Unanswered>> {
+    fn observe<'a>(
+        &'a self,
+        group: &'a mut ReplicationGroup,
+    ) -> LocalBoxFuture<'a, Result<(), RequestFailure>> {
         Box::pin(async move {
             let Some(first) = group
                 .members
@@ -270,7 +275,7 @@ impl ReplicaGroupClient for RocketmqMembers {
             // The master is queried again, so that no replica appears to be ahead of it.
             let master = match members
                 .iter_mut()
-                .find(|member| member.role == Role::Master)
+                .find(|member| member.role == ReplicationRole::Master)
             {
                 Some(master) => self.describe(master, election.as_ref()).await,
                 None => None,
@@ -279,16 +284,18 @@ impl ReplicaGroupClient for RocketmqMembers {
             for (member, log) in members
                 .iter_mut()
                 .zip(logs)
-                .filter(|_| group.kind == Kind::Fixed)
+                .filter(|_| group.kind == GroupKind::Fixed)
             {
-                if let (Role::Replica { is_in_sync }, Some(log)) = (&mut member.role, log) {
+                if let (ReplicationRole::Replica { is_in_sync }, Some(log)) =
+                    (&mut member.role, log)
+                {
                     *is_in_sync = master
                         .as_ref()
                         .is_some_and(|master| master.end <= log.end + SMALL_LAG);
                     member.lineage = match &master {
                         Some(master) => self.copies.lineage(&member.pod, &log, master),
-                        None if log.unindexed > 0 => Lineage::Diverged,
-                        None => Lineage::Shared,
+                        None if log.unindexed > 0 => LogComparison::Diverged,
+                        None => LogComparison::Shared,
                     };
                 }
             }

@@ -3,17 +3,17 @@
 use std::time::Duration;
 
 use midships_actions::rocketmq::resend::Resend;
-use midships_actions::rocketmq::reset::{Reset, Target};
-use midships_client_kubernetes::{Refusal, ReleaseRef, Selection};
+use midships_actions::rocketmq::reset::{OffsetReset, ResetTarget};
+use midships_client_kubernetes::{ContextSelection, ReleaseRef, UserFacingError};
 use midships_client_rocketmq::{Client, Timeouts};
 use midships_engine::step::Problem;
-use midships_engine::task::Task;
+use midships_engine::task::TaskOptions;
 use midships_model::rocketmq::Values;
-use midships_model::rocketmq::names::Names;
-use midships_questions_rocketmq::Scope;
+use midships_model::rocketmq::names::ReleaseObjectNames;
+use midships_questions_rocketmq::QueryScope;
 use midships_questions_rocketmq::dead_letters::DeadLetters;
-use midships_questions_rocketmq::masters::Brokers;
-use midships_questions_rocketmq::search::{Messages, Search};
+use midships_questions_rocketmq::masters::BrokerTransport;
+use midships_questions_rocketmq::search::{SearchCriteria, SearchResult};
 
 use super::arguments::{self, CommonOptions};
 use super::backup;
@@ -32,7 +32,7 @@ use crate::output::response::print;
 pub type TargetRelease<'a> = Option<(&'a UserKubernetesClient, &'a ReleaseRef)>;
 
 /// The resend yields the lease to an upgrade, because that upgrade may repair the brokers.
-const TASK: Task = Task {
+const TASK: TaskOptions = TaskOptions {
     name: "resend",
     yields: true,
     log: note,
@@ -44,8 +44,8 @@ const TIMEOUTS: Timeouts = Timeouts {
 };
 
 pub async fn find(
-    brokers: &dyn Brokers,
-    mut scope: Scope,
+    brokers: &dyn BrokerTransport,
+    mut scope: QueryScope,
     find: &arguments::FindArguments,
 ) -> Exit {
     if find
@@ -57,20 +57,20 @@ pub async fn find(
         return Exit::Usage;
     }
     scope.topic.clone_from(&find.topic);
-    let mut search = Search::default();
+    let mut search = SearchCriteria::default();
     (search.id, search.key) = (find.id.clone(), find.key.clone());
     [search.since, search.until] =
         [find.since, find.until].map(|time| time.map(jiff::Timestamp::as_millisecond));
     (search.limit, search.with_content) = (find.listing.limit, find.listing.body);
     print(
-        &Messages::ask(brokers, &scope, &search).await,
+        &SearchResult::ask(brokers, &scope, &search).await,
         find.common.output,
     )
 }
 
 pub async fn dead_letters(
-    brokers: &dyn Brokers,
-    scope: &Scope,
+    brokers: &dyn BrokerTransport,
+    scope: &QueryScope,
     list: &arguments::DeadLettersArguments,
 ) -> Exit {
     let found = DeadLetters::ask(
@@ -84,8 +84,8 @@ pub async fn dead_letters(
 }
 
 pub async fn resend(
-    brokers: &dyn Brokers,
-    scope: &Scope,
+    brokers: &dyn BrokerTransport,
+    scope: &QueryScope,
     resend: &arguments::ResendArguments,
     release: TargetRelease<'_>,
 ) -> Exit {
@@ -98,8 +98,8 @@ pub async fn resend(
     )
     .await;
     let start = async {
-        let (person, place) =
-            release.ok_or_else(|| Refusal::conflict("a resend runs as a Job; name the release"))?;
+        let (person, place) = release
+            .ok_or_else(|| UserFacingError::conflict("a resend runs as a Job; name the release"))?;
         let request = plan.clone()?.request();
         Ok(WriteResult::Job(
             midships_actions::start_task(person, place, &request).await?,
@@ -116,8 +116,8 @@ pub async fn resend(
 }
 
 pub async fn reset(
-    brokers: &dyn Brokers,
-    mut scope: Scope,
+    brokers: &dyn BrokerTransport,
+    mut scope: QueryScope,
     reset: &arguments::ResetOffsetArguments,
     release: TargetRelease<'_>,
 ) -> Exit {
@@ -125,8 +125,8 @@ pub async fn reset(
     let target = reset
         .to
         .clone()
-        .unwrap_or_else(|| Target::Offsets(reset.offsets.clone()));
-    let plan = Reset::plan(brokers, &scope, &reset.group, &target).await;
+        .unwrap_or_else(|| ResetTarget::Offsets(reset.offsets.clone()));
+    let plan = OffsetReset::plan(brokers, &scope, &reset.group, &target).await;
     let preview = plan.clone().map(|plan| {
         let offsets: Vec<_> = plan.undo().iter().map(ToString::to_string).collect();
         let (servers, group) = (same_servers(&reset.common, release), quoted(&reset.group));
@@ -154,7 +154,7 @@ fn same_servers(common: &CommonOptions, release: TargetRelease<'_>) -> String {
     let mut words = match (&common.release, release) {
         (Some(name), Some((_, place))) => vec![
             quoted(name),
-            cluster_flags(&place.namespace, &Selection::current()),
+            cluster_flags(&place.namespace, &ContextSelection::current()),
         ],
         _ => vec![format!(
             "--name-servers {}",
@@ -184,14 +184,14 @@ pub fn resend_in_job(source: &JobInput, request: &str) -> Result<(), Failure> {
     let resend = Resend::from_request(request).map_err(mismatch)?;
     let settings = ReleaseSettings::read(&source.desired)?;
     let file = settings.file.typed::<Values>()?;
-    let names = Names {
+    let names = ReleaseObjectNames {
         full_name: file.full_name.clone(),
         namespace: file.namespace.clone(),
         cluster_domain: file.values.cluster_domain.clone(),
     };
-    let scope = Scope {
+    let scope = QueryScope {
         name_servers: file.values.name_server_addresses(&names),
-        ..Scope::default()
+        ..QueryScope::default()
     };
     admission::wait(&scope.name_servers);
     settings.release.run(&TASK, &|control| {

@@ -5,8 +5,8 @@ use std::time::Duration;
 use midships_client_rocketmq::{Client, Timeouts};
 use midships_model::rocketmq::CHART;
 use midships_questions_releases::families::rocketmq::connect;
-use midships_questions_rocketmq::masters::Brokers;
-use midships_questions_rocketmq::{Clusters, Groups, Offsets, Progress, Scope, Topics};
+use midships_questions_rocketmq::masters::BrokerTransport;
+use midships_questions_rocketmq::{Clusters, ConsumerLag, Groups, Offsets, QueryScope, Topics};
 
 use super::arguments::{CommonOptions, QueryCommand, RocketmqArguments};
 use super::credentials;
@@ -54,16 +54,16 @@ pub fn ask(arguments: &RocketmqArguments) -> Exit {
     let client = Client::reusing_connections(TIMEOUTS)
         .signing_with(credentials)
         .encrypting_with(encryption);
-    let scope = Scope {
+    let scope = QueryScope {
         name_servers: name_servers.clone(),
-        ..Scope::default()
+        ..QueryScope::default()
     };
     run_command(async { Ok(run_query(&client, scope, &arguments.question, None).await) })
 }
 
 async fn run_query(
-    brokers: &dyn Brokers,
-    mut scope: Scope,
+    brokers: &dyn BrokerTransport,
+    mut scope: QueryScope,
     question: &QueryCommand,
     release: TargetRelease<'_>,
 ) -> Exit {
@@ -89,7 +89,7 @@ async fn run_query(
             ..
         } => {
             (scope.group, scope.topic, scope.system) = (group.clone(), topic.clone(), *system);
-            print(&Progress::ask(servers, &scope).await, *output)
+            print(&ConsumerLag::ask(servers, &scope).await, *output)
         }
         QueryCommand::Offsets { group, topic, .. } => {
             (scope.group, scope.topic) = (Some(group.clone()), topic.clone());

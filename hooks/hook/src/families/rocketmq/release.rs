@@ -6,14 +6,14 @@ use std::rc::Rc;
 
 use midships_engine::runner::PlanningTime;
 use midships_engine::step::Problem;
-use midships_model::change::Change;
+use midships_model::change::FieldChange;
 use midships_model::manifest::values::ManifestValues;
 use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
 use midships_model::rocketmq::conversion;
 use midships_model::view::ReleaseValues;
-use midships_operations_guards::Workload;
-use midships_operations_members::Request;
-use midships_operations_rocketmq::copies::Task;
+use midships_operations_guards::DeclaredStatefulSet;
+use midships_operations_members::MemberRequest;
+use midships_operations_rocketmq::copies::CopyTask;
 use midships_operations_rocketmq::release;
 use midships_operations_rocketmq::steps::RocketmqStep;
 use midships_operations_rocketmq::transfer_topic::TransferTopic;
@@ -66,7 +66,7 @@ impl Release for DesiredRelease {
         (used * 4 / 3, "a broker deletes messages early above 75%")
     }
 
-    fn workloads(&self) -> Vec<Workload> {
+    fn workloads(&self) -> Vec<DeclaredStatefulSet> {
         let Self::Rocketmq { file } = self else {
             return Vec::new();
         };
@@ -74,7 +74,7 @@ impl Release for DesiredRelease {
         let brokers = desired
             .brokers
             .iter()
-            .map(|broker| Workload::new("broker", broker.stateful_set(), 1));
+            .map(|broker| DeclaredStatefulSet::new("broker", broker.stateful_set(), 1));
         let others = [
             (
                 "nameServer",
@@ -89,9 +89,9 @@ impl Release for DesiredRelease {
         ];
         let others = others.into_iter().filter(|(_, _, replicas)| *replicas > 0);
         brokers
-            .chain(
-                others.map(|(component, name, replicas)| Workload::new(component, name, replicas)),
-            )
+            .chain(others.map(|(component, name, replicas)| {
+                DeclaredStatefulSet::new(component, name, replicas)
+            }))
             .collect()
     }
 
@@ -105,7 +105,7 @@ impl Release for DesiredRelease {
 
     fn leftovers(
         &self,
-        changes: &[Change],
+        changes: &[FieldChange],
         _: &ManifestValues,
         _: &SecretMounts,
     ) -> Result<RollbackLeftovers, Failure> {
@@ -129,7 +129,7 @@ impl Release for DesiredRelease {
 
     fn check_changes(
         &self,
-        changes: &[Change],
+        changes: &[FieldChange],
         _: Option<&ManifestValues>,
         _: &SecretMounts,
     ) -> Result<(), Failure> {
@@ -280,7 +280,7 @@ impl Release for DesiredRelease {
     fn align_replicas(
         &self,
         access: &SecretMounts,
-        request: &Request,
+        request: &MemberRequest,
         masters: &[String],
         execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
@@ -298,7 +298,7 @@ impl Release for DesiredRelease {
     ) -> Result<(), Failure> {
         store_operations(self, new_adapter(self, access, false, true)?, None)
             .map_or(Ok(()), |stores| {
-                stores.finish(Task::RecoverControllers { accepts_loss }, execution)
+                stores.finish(CopyTask::RecoverControllers { accepts_loss }, execution)
             })
     }
 }

@@ -12,7 +12,7 @@ use midships_client_tls::Validity;
 use midships_engine::journal::hash;
 use midships_model::fields::certificates::CERTIFICATE_KEY;
 use midships_model::rocketmq::PROXY_REMOTING_PORT;
-use midships_operations_rocketmq::Desired;
+use midships_operations_rocketmq::DesiredRelease;
 use serde_json::json;
 
 use super::tls;
@@ -28,7 +28,7 @@ const RELOAD: SignedDuration = SignedDuration::from_mins(5);
 /// Starts a rolling update of each workload whose servers present another certificate than `directory` has.
 pub async fn restart_stale(
     client: &Client,
-    desired: &Desired,
+    desired: &DesiredRelease,
     has_proxy: bool,
     directory: &Path,
 ) -> Result<(), Failure> {

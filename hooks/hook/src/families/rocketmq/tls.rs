@@ -4,7 +4,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use futures::future::join_all;
-use midships_client_rocketmq::{CallError, Client, Encryption, Request};
+use midships_client_rocketmq::{CallError, Client, Request, TlsSettings};
 use midships_engine::step::Problem;
 use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY, PRIVATE_KEY};
 use midships_operations_rocketmq::Broker;
@@ -31,12 +31,12 @@ const ENFORCED: &str = "tls.enforced";
 pub fn encryption(
     directory: Option<&Path>,
     is_required: bool,
-) -> Result<Option<Encryption>, Problem> {
+) -> Result<Option<TlsSettings>, Problem> {
     let Some(directory) = directory else {
         return Ok(None);
     };
     let authorities = authorities(directory)?;
-    let encryption = Encryption::trusting(&authorities, is_required);
+    let encryption = TlsSettings::trusting(&authorities, is_required);
     encryption
         .map(Some)
         .map_err(|error| unusable(AUTHORITIES_KEY, error))

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use midships_backup_brokers::rocketmq::users::{Declaration, User};
+use midships_backup_brokers::rocketmq::users::{self, User};
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
 use midships_model::manifest::values::DeclaredUser;
@@ -49,7 +49,7 @@ fn secret_key(user: &DeclaredUser) -> Option<String> {
 
 /// The declared users of a release whose brokers store users.
 pub struct DeclaredUsers {
-    declaration: Declaration,
+    declaration: users::DeclaredUsers,
     servers: RocketmqAdapter,
     brokers: Vec<Broker>,
     /// The problem of the first declared user that cannot be applied, and is left unchanged.
@@ -114,7 +114,7 @@ impl DeclaredUsers {
         let owner = hash(&format!("{}/{}", file.namespace, file.full_name));
         let kept = faults.iter().map(|(user, _)| user.name.clone()).collect();
         Some(Self {
-            declaration: Declaration::new(&owner, users).keeping(kept),
+            declaration: users::DeclaredUsers::new(&owner, users).keeping(kept),
             servers: servers.clone(),
             brokers: file.desired().brokers,
             fault: faults.into_iter().next().map(|(_, problem)| problem),

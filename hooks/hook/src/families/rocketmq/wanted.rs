@@ -4,7 +4,6 @@ use std::ops::Deref;
 
 use midships_model::manifest::values::ManifestValues;
 use midships_model::{rocketmq, rocketmq_topic_transfer};
-use midships_operations_rocketmq::Desired;
 
 use crate::input::desired::{DesiredFile, Error};
 
@@ -33,8 +32,12 @@ impl ClusterValues {
     }
 
     /// The servers and their addresses.
-    pub fn desired(&self) -> Desired {
-        Desired::named(&self.file, self.manifest.brokers.naming, self.revision)
+    pub fn desired(&self) -> midships_operations_rocketmq::DesiredRelease {
+        midships_operations_rocketmq::DesiredRelease::named(
+            &self.file,
+            self.manifest.brokers.naming,
+            self.revision,
+        )
     }
 }
 

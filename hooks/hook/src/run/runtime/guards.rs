@@ -7,15 +7,15 @@ use std::sync::Arc;
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet};
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod, Service};
-use midships_client_kubernetes::client::Namespaced;
-use midships_client_kubernetes::inventory::Change;
+use midships_client_kubernetes::client::NamespacedResource;
+use midships_client_kubernetes::inventory::WorkloadChange;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
-use midships_client_kubernetes::{self as kubernetes, Client, Error, Resources};
-use midships_engine::step::Unanswered;
+use midships_client_kubernetes::{self as kubernetes, Client, Error, ResourceApi};
+use midships_engine::step::RequestFailure;
 use midships_engine::world::CommandFault;
-use midships_operations_guards::objects::{Object, REVISION, reference};
-use midships_operations_guards::steps::{Command, Kind, RESIZE_REFUSED, Target};
-use midships_operations_guards::{Scope, Snapshot};
+use midships_operations_guards::objects::{ObjectMetadataAccess, REVISION, reference};
+use midships_operations_guards::steps::{Command, ObjectKind, RESIZE_REFUSED, TargetObject};
+use midships_operations_guards::{ReleaseObjectSnapshot, SnapshotQuery};
 use serde_json::{Value, json};
 
 use crate::engine::adapter::Adapter;
@@ -23,10 +23,10 @@ use crate::output::log;
 use crate::run::environment::replacing_owners;
 
 /// Reads the release's Kubernetes objects that `scope` selects.
-pub async fn read(client: &Client, scope: &Scope) -> Result<Snapshot, Error> {
+pub async fn read(client: &Client, scope: &SnapshotQuery) -> Result<ReleaseObjectSnapshot, Error> {
     let (selector, mut live) = (
         format!("{CLUSTER_LABEL}={}", scope.cluster),
-        Snapshot::default(),
+        ReleaseObjectSnapshot::default(),
     );
     live.sets = client.list(&selector).await?;
     live.pods = client.list(&format!("{selector},{REVISION}")).await?;
@@ -71,13 +71,13 @@ pub async fn read(client: &Client, scope: &Scope) -> Result<Snapshot, Error> {
 }
 
 /// The objects of a kind as JSON, to treat several kinds alike.
-fn json<K: Namespaced>(client: &Client) -> Resources<'_, Value> {
+fn json<K: NamespacedResource>(client: &Client) -> ResourceApi<'_, Value> {
     client.resources::<K>().cast()
 }
 
 /// Resizes a pod in place, or annotates it for a restart if Kubernetes refuses. That happens before
 /// version 1.33, if the `QoS` class changes, or if a quota is exceeded.
-async fn resize(client: &Client, target: &Target) -> Result<(), Error> {
+async fn resize(client: &Client, target: &TargetObject) -> Result<(), Error> {
     let containers: Vec<_> = target
         .resources
         .iter()
@@ -113,11 +113,15 @@ async fn resize(client: &Client, target: &Target) -> Result<(), Error> {
 pub struct GuardKubernetesClient;
 
 impl Adapter for GuardKubernetesClient {
-    type Query = Scope;
-    type Answer = Arc<Snapshot>;
+    type Query = SnapshotQuery;
+    type Answer = Arc<ReleaseObjectSnapshot>;
     type Command = Command;
 
-    async fn ask(&self, client: &Client, scope: &Scope) -> Result<Arc<Snapshot>, Unanswered> {
+    async fn ask(
+        &self,
+        client: &Client,
+        scope: &SnapshotQuery,
+    ) -> Result<Arc<ReleaseObjectSnapshot>, RequestFailure> {
         read(client, scope)
             .await
             .map(Arc::new)
@@ -126,15 +130,17 @@ impl Adapter for GuardKubernetesClient {
 
     async fn perform(&self, client: &Client, command: &Command) -> Result<(), CommandFault> {
         let objects = |kind| match kind {
-            Kind::StatefulSet => json::<StatefulSet>(client),
-            Kind::Pod => json::<Pod>(client),
-            Kind::Claim => json::<PersistentVolumeClaim>(client),
-            Kind::Service => json::<Service>(client),
-            Kind::Job => json::<Job>(client),
+            ObjectKind::StatefulSet => json::<StatefulSet>(client),
+            ObjectKind::Pod => json::<Pod>(client),
+            ObjectKind::Claim => json::<PersistentVolumeClaim>(client),
+            ObjectKind::Service => json::<Service>(client),
+            ObjectKind::Job => json::<Job>(client),
         };
         let written = match command {
             Command::DeleteClaim(claim) => {
-                return client.change(&Change::DeleteClaim(claim.clone())).await;
+                return client
+                    .change(&WorkloadChange::DeleteClaim(claim.clone()))
+                    .await;
             }
             Command::Orphan(set) => {
                 return client

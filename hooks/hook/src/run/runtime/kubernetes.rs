@@ -4,16 +4,16 @@ use std::cell::OnceCell;
 use std::time::Duration;
 
 use k8s_openapi::api::core::v1::{Event, PersistentVolumeClaim, Pod};
-use midships_client_kubernetes::client::Namespaced;
-use midships_client_kubernetes::diagnosis::Finding;
+use midships_client_kubernetes::client::NamespacedResource;
+use midships_client_kubernetes::diagnosis::PodStartProblem;
 use midships_client_kubernetes::exec::Output;
-use midships_client_kubernetes::growth::ClaimGrowth;
+use midships_client_kubernetes::growth::ClaimExpansionRequest;
 use midships_client_kubernetes::inventory::zones::PodZones;
 use midships_client_kubernetes::nodes::StrandedPod;
-use midships_client_kubernetes::{Apply, Client, Error, Reason, Store};
+use midships_client_kubernetes::{ApplyMode, Client, Error, JournalAndLeaseStore, Reason};
 use midships_engine::world::{CommandFault, StoreFault, StoredJournal};
-use midships_operations_guards::{Scope, Snapshot};
-use midships_operations_members::Group;
+use midships_operations_guards::{ReleaseObjectSnapshot, SnapshotQuery};
+use midships_operations_members::ReplicationGroup;
 use serde_json::Value;
 
 use super::guards;
@@ -49,11 +49,11 @@ impl JobRuntime {
 }
 
 impl Kubernetes for JobRuntime {
-    fn get<K: Namespaced>(&self, name: &str) -> Result<Option<K>, Error> {
+    fn get<K: NamespacedResource>(&self, name: &str) -> Result<Option<K>, Error> {
         self.request(async |client| client.get(name).await)
     }
 
-    fn list_with<K: Namespaced, T>(
+    fn list_with<K: NamespacedResource, T>(
         &self,
         labels: &str,
         convert: impl Fn(K) -> Option<T>,
@@ -61,19 +61,19 @@ impl Kubernetes for JobRuntime {
         self.request(async |client| client.list_with(labels, convert).await)
     }
 
-    fn apply<K: Namespaced>(&self, object: Value, mode: Apply) -> Result<K, Error> {
+    fn apply<K: NamespacedResource>(&self, object: Value, mode: ApplyMode) -> Result<K, Error> {
         self.request(async |client| client.resources().apply(object, mode).await)
     }
 
-    fn patch<K: Namespaced>(&self, name: &str, patch: Value) -> Result<(), Error> {
+    fn patch<K: NamespacedResource>(&self, name: &str, patch: Value) -> Result<(), Error> {
         self.request(async |client| client.resources::<K>().patch_existing(name, patch).await)
     }
 
-    fn delete<K: Namespaced>(&self, name: &str) -> Result<(), Error> {
+    fn delete<K: NamespacedResource>(&self, name: &str) -> Result<(), Error> {
         self.request(async |client| client.resources::<K>().delete_by_uid(name, None).await)
     }
 
-    fn expand(&self, claim: &ClaimGrowth) -> Result<(), CommandFault> {
+    fn expand(&self, claim: &ClaimExpansionRequest) -> Result<(), CommandFault> {
         self.request(async |client| Ok(client.perform(&claim.command()).await))
             .map_err(|error| error.command_fault())?
     }
@@ -89,7 +89,7 @@ impl Kubernetes for JobRuntime {
     fn publish(&self, reason: Reason, messages: &[String]) {
         // The messages are also in the log, so a failed connection loses nothing.
         let _ = self.request(async |client| {
-            let store = Store::new(client.clone(), &self.full_name);
+            let store = JournalAndLeaseStore::new(client.clone(), &self.full_name);
             let reporter = ProgressReporter::new(identity(self.clock), None);
             for text in messages {
                 reporter.event(&store, reason, text, self.clock.now()).await;
@@ -98,17 +98,17 @@ impl Kubernetes for JobRuntime {
         });
     }
 
-    fn snapshot(&self, scope: &Scope) -> Result<Snapshot, Error> {
+    fn snapshot(&self, scope: &SnapshotQuery) -> Result<ReleaseObjectSnapshot, Error> {
         self.request(async |client| guards::read(client, scope).await)
     }
 
-    fn describe_members(&self, groups: &mut [Group]) -> Result<(), Error> {
+    fn describe_members(&self, groups: &mut [ReplicationGroup]) -> Result<(), Error> {
         self.request(async |client| {
             SwitchoverAndRebuildAdapter::read_objects(client, &self.full_name, groups).await
         })
     }
 
-    fn diagnose(&self) -> Vec<Finding> {
+    fn diagnose(&self) -> Vec<PodStartProblem> {
         self.request(async |client| Ok(client.diagnose(&self.full_name).await))
             .unwrap_or_default()
     }
@@ -127,7 +127,8 @@ impl Kubernetes for JobRuntime {
 
     fn journal(&self, section: &'static str) -> Result<StoredJournal, StoreFault> {
         self.request(async |client| {
-            let mut store = Store::new(client.clone(), &self.full_name).section(section);
+            let mut store =
+                JournalAndLeaseStore::new(client.clone(), &self.full_name).section(section);
             Ok(store.read_journal().await)
         })
         .map_err(|error| error.store_fault())?

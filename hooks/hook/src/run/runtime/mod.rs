@@ -9,14 +9,14 @@ use std::cell::OnceCell;
 use std::time::Duration;
 
 use midships_actions::ACTION_JOURNAL;
-use midships_client_kubernetes::{Error, Store};
-use midships_engine::remedy::Deployment;
+use midships_client_kubernetes::{Error, JournalAndLeaseStore};
+use midships_engine::remedy::RemedyContext;
 use midships_engine::runner;
 use midships_engine::step::{Moment, PlanningOutcome};
-use midships_engine::world::World;
-use midships_model::desired::Desired;
-use midships_operations_guards::Guard;
-use midships_operations_members::{Group, MemberOperation, MemberStep};
+use midships_engine::world::RunnerIo;
+use midships_model::desired::DesiredRelease;
+use midships_operations_guards::GuardOperation;
+use midships_operations_members::{MemberOperation, MemberStep, ReplicationGroup};
 use serde_json::Value;
 
 use self::guards::GuardKubernetesClient;
@@ -41,7 +41,7 @@ use crate::{backup, families};
 
 impl JobRuntime {
     /// Creates the runtime without contacting the API server.
-    pub fn new(clock: Clock, desired: &Desired<Value>, access: &SecretMounts) -> Self {
+    pub fn new(clock: Clock, desired: &DesiredRelease<Value>, access: &SecretMounts) -> Self {
         Self {
             clock,
             namespace: desired.namespace.clone(),
@@ -62,7 +62,8 @@ impl JobRuntime {
         &self,
         members: SwitchoverAndRebuildAdapter,
     ) -> Result<RealWorld<SwitchoverAndRebuildAdapter>, Failure> {
-        let store = |client| Store::new(client, &self.full_name).section(ACTION_JOURNAL);
+        let store =
+            |client| JournalAndLeaseStore::new(client, &self.full_name).section(ACTION_JOURNAL);
         RealWorld::connect(self.clock, &self.namespace, store, members)
     }
 }
@@ -92,7 +93,7 @@ impl Environment for JobRuntime {
         is_offline()
     }
 
-    fn set_deployment(&self, deployment: Deployment) {
+    fn set_deployment(&self, deployment: RemedyContext) {
         deployment.make_current();
     }
 
@@ -160,11 +161,11 @@ impl Environment for JobRuntime {
 
     fn run_guard(
         &self,
-        guard: &Guard<'_>,
+        guard: &GuardOperation<'_>,
         store: &str,
         execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
-        let store = |client| Store::new(client, store).section(GUARD_JOURNAL);
+        let store = |client| JournalAndLeaseStore::new(client, store).section(GUARD_JOURNAL);
         let world = RealWorld::connect(self.clock, &self.namespace, store, GuardKubernetesClient)?;
         execution.supervise(world, |world, identity| runner::run(world, guard, identity))
     }
@@ -196,7 +197,7 @@ impl Environment for JobRuntime {
         &self,
         members: SwitchoverAndRebuildAdapter,
         groups: &[String],
-    ) -> Result<Vec<Group>, Failure> {
+    ) -> Result<Vec<ReplicationGroup>, Failure> {
         let observed = self.members_world(members)?.ask(groups);
         let observed = observed.map_err(|stop| Failure::Crash(stop.why))?;
         Ok(observed.into_iter().flatten().collect())

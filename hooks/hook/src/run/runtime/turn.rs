@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use midships_actions::checks::upgrade_in_progress;
-use midships_client_kubernetes::Store;
+use midships_client_kubernetes::JournalAndLeaseStore;
 use midships_engine::report::Outcome;
 use midships_engine::runner;
 
@@ -69,7 +69,7 @@ pub fn take(
                 continue;
             }
         }
-        let store = |client| Store::new(client, full_name);
+        let store = |client| JournalAndLeaseStore::new(client, full_name);
         match execution.supervise(
             RealWorld::connect(clock, namespace, store, NoOpAdapter)?,
             runner::acquire,

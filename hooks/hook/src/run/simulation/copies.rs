@@ -4,13 +4,15 @@
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
-use midships_client_rocketmq::{ElectedBroker, Election};
-use midships_engine::step::Unanswered;
+use midships_client_rocketmq::{MasterElectionState, RegisteredBroker};
+use midships_engine::step::RequestFailure;
 use midships_engine::world::CommandFault;
-use midships_operations_members::Lineage;
+use midships_operations_members::LogComparison;
 use midships_operations_rocketmq::copies::CHECKPOINT;
-use midships_operations_rocketmq::copies::vocabulary::{self, Answer, Command, Log, Query};
-use midships_operations_rocketmq::{Broker, Desired};
+use midships_operations_rocketmq::copies::vocabulary::{
+    self, Command, CommitLogExtent, CopyQueryAnswer, Query,
+};
+use midships_operations_rocketmq::{Broker, DesiredRelease};
 use serde_json::json;
 
 use super::release::SimulatedRelease;
@@ -19,15 +21,15 @@ use super::world::{StepSimulator, server};
 use crate::kubernetes::lookup::COPIES_JOURNAL;
 
 /// The desired state of the simulated RocketMQ release: two broker groups with one replica each.
-pub static BROKERS: LazyLock<Desired> = LazyLock::new(|| {
+pub static BROKERS: LazyLock<DesiredRelease> = LazyLock::new(|| {
     let mut document = crate::input::desired::tests::document();
     (
         document["fullName"],
         document["values"]["brokers"]["groups"],
     ) = (json!("r"), json!(2));
-    Desired {
+    DesiredRelease {
         patience_seconds: 20,
-        ..Desired::of(&serde_json::from_value(document).unwrap(), None)
+        ..DesiredRelease::of(&serde_json::from_value(document).unwrap(), None)
     }
 });
 
@@ -36,31 +38,31 @@ pub struct ReplicaRepairSimulator;
 fn responding<'a>(
     servers: &'a mut SimulatedServers,
     broker: &Broker,
-) -> Result<&'a mut SimulatedServer, Unanswered> {
+) -> Result<&'a mut SimulatedServer, RequestFailure> {
     Some(server(servers, broker))
         .filter(|it| it.responds())
         .ok_or_else(|| declined("connection refused"))
 }
 
-fn log(server: &SimulatedServer) -> Log {
-    let mut log = Log::default();
+fn log(server: &SimulatedServer) -> CommitLogExtent {
+    let mut log = CommitLogExtent::default();
     (log.start, log.end) = (server.log_start as u64, server.log.len() as u64);
     log.retained_start = log.start;
     log
 }
 
-fn record(servers: &mut SimulatedServers, group: &str) -> Option<Election> {
-    let mut election = Election::default();
+fn record(servers: &mut SimulatedServers, group: &str) -> Option<MasterElectionState> {
+    let mut election = MasterElectionState::default();
     for broker in BROKERS.brokers.iter().filter(|it| it.name == group) {
         let server = server(servers, broker);
         election.master = election.master.or(broker.id.filter(|_| server.is_master));
         election
             .in_sync
-            .extend(server.is_registered.then(|| ElectedBroker {
+            .extend(server.is_registered.then(|| RegisteredBroker {
                 id: broker.id.unwrap(),
                 address: broker.address.clone(),
                 alive: server.responds(),
-                ..ElectedBroker::default()
+                ..RegisteredBroker::default()
             }));
     }
     (!election.in_sync.is_empty()).then_some(election)
@@ -68,47 +70,52 @@ fn record(servers: &mut SimulatedServers, group: &str) -> Option<Election> {
 
 impl StepSimulator for ReplicaRepairSimulator {
     type Query = Query;
-    type Answer = Answer;
+    type Answer = CopyQueryAnswer;
     type Command = Command;
     const SECTION: &'static str = COPIES_JOURNAL;
 
-    fn ask(release: &SimulatedRelease, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(release: &SimulatedRelease, query: &Query) -> Result<CopyQueryAnswer, RequestFailure> {
         let servers = &mut *release.servers();
         Ok(match query {
-            Query::Log(broker) => Answer::Log(log(responding(servers, broker)?)),
-            Query::IsMaster(broker) => Answer::IsMaster(responding(servers, broker)?.is_master),
+            Query::Log(broker) => CopyQueryAnswer::Log(log(responding(servers, broker)?)),
+            Query::IsMaster(broker) => {
+                CopyQueryAnswer::IsMaster(responding(servers, broker)?.is_master)
+            }
             Query::Volume(broker) if server(servers, broker).pod != PodState::Running => {
                 return Err(declined("the container is not running"));
             }
             Query::Volume(broker) => {
                 let mut volume = server(servers, broker).volume.clone();
                 (volume.has_scripts, volume.room, volume.id) = (true, u64::MAX, broker.id);
-                Answer::Volume(volume)
+                CopyQueryAnswer::Volume(volume)
             }
             Query::Pod(broker) => {
-                let (server, mut pod) = (server(servers, broker), vocabulary::Pod::default());
+                let (server, mut pod) = (
+                    server(servers, broker),
+                    vocabulary::BrokerPodState::default(),
+                );
                 (pod.is_ready, pod.is_claim_deleted) = (server.responds(), server.is_claim_deleted);
                 pod.is_ready &= release.clock.get() >= release.broker_ready.get();
-                Answer::Pod(pod)
+                CopyQueryAnswer::Pod(pod)
             }
             Query::Lineage(logs) => {
                 let [one, other] = logs
                     .each_ref()
                     .map(|(broker, _)| server(servers, broker).log.clone());
                 let is_shared = one.starts_with(&other) || other.starts_with(&one);
-                Answer::Lineage(if is_shared {
-                    Lineage::Shared
+                CopyQueryAnswer::Lineage(if is_shared {
+                    LogComparison::Shared
                 } else {
-                    Lineage::Diverged
+                    LogComparison::Diverged
                 })
             }
             Query::Staged(seed) if server(servers, &seed.replica).volume.has_stage => {
-                Answer::Paths([CHECKPOINT.to_owned()].into())
+                CopyQueryAnswer::Paths([CHECKPOINT.to_owned()].into())
             }
-            Query::Record(group) => Answer::Record(record(servers, group)),
-            Query::Comparison(_) => Answer::Comparison(Some(<_>::default())),
-            Query::Positions(_) => Answer::Positions(Some(Vec::new())),
-            _ => Answer::Paths(BTreeSet::new()),
+            Query::Record(group) => CopyQueryAnswer::Record(record(servers, group)),
+            Query::Comparison(_) => CopyQueryAnswer::Comparison(Some(<_>::default())),
+            Query::Positions(_) => CopyQueryAnswer::Positions(Some(Vec::new())),
+            _ => CopyQueryAnswer::Paths(BTreeSet::new()),
         })
     }
 

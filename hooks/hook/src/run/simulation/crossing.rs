@@ -8,8 +8,8 @@ use std::rc::Rc;
 use midships_engine::harness::seed;
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
-use midships_engine::world::Priority;
-use midships_operations_members::Kind;
+use midships_engine::world::LeasePriority;
+use midships_operations_members::GroupKind;
 use serde_json::json;
 
 use super::cases::TestCaseRunner;
@@ -50,7 +50,7 @@ fn asks(family: &FamilyLayout) -> Vec<JobRequest> {
         .into_iter()
         .chain(rebuilds)
         .chain(
-            (family.kind == Kind::Elected)
+            (family.kind == GroupKind::Elected)
                 .then_some(JobRequest::Action(Action::RecoverControllers)),
         )
         .chain([
@@ -283,7 +283,7 @@ fn interrupt(
         let rank = job.rank(&marks, &release.lease.borrow(), release.clock.get());
         assert_eq!(
             rank,
-            Priority::Queue,
+            LeasePriority::Queue,
             "it cannot continue after the refusal"
         );
     }
@@ -351,7 +351,7 @@ fn a_replacement_of_all_volumes_resumes_wherever_its_job_is_killed() {
 fn the_upgrade_that_sets_a_field_may_give_up_a_lost_group_also_in_a_retry() {
     for family in FAMILIES
         .iter()
-        .filter(|family| family.kind == Kind::Coordinated || family.restores)
+        .filter(|family| family.kind == GroupKind::Coordinated || family.restores)
     {
         let pointer = consent::fields(family.chart).next().unwrap().pointer();
         let release =
@@ -460,7 +460,10 @@ fn no_volume_is_discarded_while_the_new_pod_or_pvc_would_be_denied() {
 
 #[test]
 fn a_denial_in_the_middle_of_a_step_ends_the_job_and_reopens_the_master() {
-    let family = FAMILIES.iter().find(|it| it.kind == Kind::Elected).unwrap();
+    let family = FAMILIES
+        .iter()
+        .find(|it| it.kind == GroupKind::Elected)
+        .unwrap();
     let release = SimulatedRelease::new(family, InitialState::Healthy, None, true).unwrap();
     let denial = Problem::new("pod", "it is denied", "change the policy");
     release.veto.replace(Some(denial.clone()));

@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use midships_actions::checks::upgrade_in_progress;
 use midships_client_kubernetes::Error;
-use midships_engine::remedy::Deployment;
+use midships_engine::remedy::RemedyContext;
 use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_engine::step::{Moment, PlanningOutcome};
-use midships_operations_guards::Guard;
-use midships_operations_members::{Group, MemberOperation, MemberStep};
+use midships_operations_guards::GuardOperation;
+use midships_operations_members::{MemberOperation, MemberStep, ReplicationGroup};
 
 use super::family::SimulatedFamily;
 use super::world::{self, GuardSimulator, SimulatedJobPod, SimulatedWorld, result};
@@ -50,7 +50,7 @@ impl Environment for Rc<SimulatedJobPod> {
         self.release.is_offline.get()
     }
 
-    fn set_deployment(&self, _: Deployment) {}
+    fn set_deployment(&self, _: RemedyContext) {}
 
     fn take_turn(&self, _: Phase, _: &RequestedAction) -> Result<Option<JobRank>, Failure> {
         let (release, job) = (&self.release, self.succession.borrow().clone());
@@ -118,7 +118,12 @@ impl Environment for Rc<SimulatedJobPod> {
         PhaseExecution::new(Clock::start(), phase, None)
     }
 
-    fn run_guard(&self, guard: &Guard<'_>, _: &str, _: &PhaseExecution<'_>) -> Result<(), Failure> {
+    fn run_guard(
+        &self,
+        guard: &GuardOperation<'_>,
+        _: &str,
+        _: &PhaseExecution<'_>,
+    ) -> Result<(), Failure> {
         SimulatedWorld::<GuardSimulator>::new(self).run(guard)
     }
 
@@ -151,7 +156,7 @@ impl Environment for Rc<SimulatedJobPod> {
         &self,
         _: SwitchoverAndRebuildAdapter,
         groups: &[String],
-    ) -> Result<Vec<Group>, Failure> {
+    ) -> Result<Vec<ReplicationGroup>, Failure> {
         let servers = self.release.servers();
         Ok(groups.iter().map(|name| servers.observe(name)).collect())
     }

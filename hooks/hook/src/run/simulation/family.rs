@@ -7,14 +7,14 @@ use std::rc::Rc;
 use futures::future::LocalBoxFuture;
 use k8s_openapi::api::core::v1::Pod;
 use midships_actions::stop_risk::StopRisk;
-use midships_engine::step::{Problem, Unanswered};
+use midships_engine::step::{Problem, RequestFailure};
 use midships_engine::world::CommandFault;
-use midships_model::change::Change;
+use midships_model::change::FieldChange;
 use midships_model::manifest::values::ManifestValues;
-use midships_operations_guards::Workload;
-use midships_operations_members::{Command, Group, Kind, ServerInstruction};
+use midships_operations_guards::DeclaredStatefulSet;
+use midships_operations_members::{Command, GroupKind, ReplicationGroup, ServerInstruction};
 use midships_operations_rocketmq::Phase as Hook;
-use midships_operations_rocketmq::copies::{CopyOperation, Task};
+use midships_operations_rocketmq::copies::{CopyOperation, CopyTask};
 use midships_operations_rocketmq::restore_masters::RestoreMasters;
 use serde_json::Value;
 
@@ -51,7 +51,7 @@ impl SimulatedFamily {
         }
     }
 
-    fn finish(&self, task: Task) -> Result<(), Failure> {
+    fn finish(&self, task: CopyTask) -> Result<(), Failure> {
         let mut desired = BROKERS.clone();
         desired.digest.clone_from(&self.process.identity);
         let operation = CopyOperation::new(task, desired);
@@ -119,7 +119,7 @@ impl ReleaseSession for SimulatedFamily {
         }
         let discards = is_set && self.given_up.is_some();
         let mut servers = release.servers();
-        if is_after && release.family.kind != Kind::Fixed {
+        if is_after && release.family.kind != GroupKind::Fixed {
             servers.elect();
         }
         let is_lost = servers.get("g0-0").is_blank && servers.get("g0-0").is_master && is_after;
@@ -156,9 +156,9 @@ impl Release for SimulatedFamily {
         Vec::new()
     }
 
-    fn workloads(&self) -> Vec<Workload> {
+    fn workloads(&self) -> Vec<DeclaredStatefulSet> {
         let family = self.process.release.family;
-        let workload = |group| Workload::new("server", format!("g{group}"), family.size);
+        let workload = |group| DeclaredStatefulSet::new("server", format!("g{group}"), family.size);
         (0..family.groups).map(workload).collect()
     }
 
@@ -167,7 +167,7 @@ impl Release for SimulatedFamily {
     }
 
     fn has_elected_masters(&self) -> bool {
-        self.process.release.family.kind == Kind::Elected
+        self.process.release.family.kind == GroupKind::Elected
     }
 
     fn missing_secret(&self, _: &SecretMounts) -> Option<String> {
@@ -181,7 +181,7 @@ impl Release for SimulatedFamily {
 
     fn leftovers(
         &self,
-        _: &[Change],
+        _: &[FieldChange],
         _: &ManifestValues,
         _: &SecretMounts,
     ) -> Result<RollbackLeftovers, Failure> {
@@ -256,7 +256,7 @@ impl Release for SimulatedFamily {
         accepts_loss: bool,
         _: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
-        self.finish(Task::RecoverControllers { accepts_loss })
+        self.finish(CopyTask::RecoverControllers { accepts_loss })
     }
 
     fn members(
@@ -281,11 +281,14 @@ impl Release for SimulatedFamily {
 }
 
 impl ReplicaGroupClient for SimulatedFamily {
-    fn groups(&self) -> Vec<Group> {
+    fn groups(&self) -> Vec<ReplicationGroup> {
         self.process.release.servers().groups()
     }
 
-    fn observe<'a>(&'a self, group: &'a mut Group) -> LocalBoxFuture<'a, Result<(), Unanswered>> {
+    fn observe<'a>(
+        &'a self,
+        group: &'a mut ReplicationGroup,
+    ) -> LocalBoxFuture<'a, Result<(), RequestFailure>> {
         *group = self.process.release.servers().observe(&group.name);
         Box::pin(async { Ok(()) })
     }

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use midships_engine::runner;
 use midships_engine::world::LeaseRecord;
-use midships_operations_members::{MemberOperation, Request};
+use midships_operations_members::{MemberOperation, MemberRequest};
 use serde_json::json;
 
 use super::objects::HelmRevision;
@@ -250,7 +250,7 @@ impl SimulatedRelease {
         world.section = MAIN;
         self.servers().stop("g0-0");
         let waiting = MemberOperation::new(
-            Request::Refill("g0-0".to_owned()),
+            MemberRequest::Refill("g0-0".to_owned()),
             self.servers().groups(),
             "helm",
         );

@@ -4,17 +4,17 @@ use std::cell::RefMut;
 use std::rc::Rc;
 
 use k8s_openapi::api::core::v1::{Event, PersistentVolumeClaim, Pod};
-use midships_client_kubernetes::client::Namespaced;
-use midships_client_kubernetes::diagnosis::Finding;
+use midships_client_kubernetes::client::NamespacedResource;
+use midships_client_kubernetes::diagnosis::PodStartProblem;
 use midships_client_kubernetes::exec::Output;
-use midships_client_kubernetes::growth::ClaimGrowth;
+use midships_client_kubernetes::growth::ClaimExpansionRequest;
 use midships_client_kubernetes::inventory::zones::PodZones;
 use midships_client_kubernetes::nodes::StrandedPod;
-use midships_client_kubernetes::{Apply, Error, Reason};
+use midships_client_kubernetes::{ApplyMode, Error, Reason};
 use midships_engine::world::{CommandFault, StoreFault, StoredJournal};
-use midships_operations_guards::objects::Object;
-use midships_operations_guards::{Scope, Snapshot};
-use midships_operations_members::Group;
+use midships_operations_guards::objects::ObjectMetadataAccess;
+use midships_operations_guards::{ReleaseObjectSnapshot, SnapshotQuery};
+use midships_operations_members::ReplicationGroup;
 use serde_json::{Value, json};
 
 use super::objects::{SimulatedObjects, forbidden, parse};
@@ -43,7 +43,7 @@ impl SimulatedJobPod {
         Ok(self.release.objects())
     }
 
-    fn write<K: Namespaced>(
+    fn write<K: NamespacedResource>(
         &self,
         verb: &str,
         name: &str,
@@ -55,7 +55,7 @@ impl SimulatedJobPod {
 }
 
 impl Kubernetes for Rc<SimulatedJobPod> {
-    fn get<K: Namespaced>(&self, name: &str) -> Result<Option<K>, Error> {
+    fn get<K: NamespacedResource>(&self, name: &str) -> Result<Option<K>, Error> {
         Ok(self
             .objects()?
             .find(&K::kind(&()), name)
@@ -63,7 +63,7 @@ impl Kubernetes for Rc<SimulatedJobPod> {
             .map(parse))
     }
 
-    fn list_with<K: Namespaced, T>(
+    fn list_with<K: NamespacedResource, T>(
         &self,
         labels: &str,
         convert: impl Fn(K) -> Option<T>,
@@ -81,19 +81,19 @@ impl Kubernetes for Rc<SimulatedJobPod> {
         Ok(selected.map(parse).filter_map(convert).collect())
     }
 
-    fn apply<K: Namespaced>(&self, object: Value, mode: Apply) -> Result<K, Error> {
+    fn apply<K: NamespacedResource>(&self, object: Value, mode: ApplyMode) -> Result<K, Error> {
         let (kind, name) = (K::kind(&()), object["metadata"]["name"].as_str().unwrap());
         let mut objects = self.write::<K>("apply", name)?;
         if object.to_string().contains(objects.denied_text) {
             objects.admit(&kind)?;
         }
-        if mode != Apply::DryRun {
+        if mode != ApplyMode::DryRun {
             objects.store(&kind, name, object.clone());
         }
         Ok(parse(object))
     }
 
-    fn patch<K: Namespaced>(&self, name: &str, patch: Value) -> Result<(), Error> {
+    fn patch<K: NamespacedResource>(&self, name: &str, patch: Value) -> Result<(), Error> {
         let (mut objects, kind) = (self.write::<K>("patch", name)?, K::kind(&()));
         if let Some(object) = objects.stored.get_mut(&(kind.into(), name.to_owned()))
             && let Some(mut data) = patch["data"].as_object().cloned()
@@ -104,13 +104,13 @@ impl Kubernetes for Rc<SimulatedJobPod> {
         Ok(())
     }
 
-    fn delete<K: Namespaced>(&self, name: &str) -> Result<(), Error> {
+    fn delete<K: NamespacedResource>(&self, name: &str) -> Result<(), Error> {
         let key = (K::kind(&()).into(), name.to_owned());
         self.write::<K>("delete", name)?.stored.remove(&key);
         Ok(())
     }
 
-    fn expand(&self, _: &ClaimGrowth) -> Result<(), CommandFault> {
+    fn expand(&self, _: &ClaimExpansionRequest) -> Result<(), CommandFault> {
         Err(CommandFault::Declined(declined("volumes cannot grow")))
     }
 
@@ -132,18 +132,18 @@ impl Kubernetes for Rc<SimulatedJobPod> {
 
     fn publish(&self, _: Reason, _: &[String]) {}
 
-    fn snapshot(&self, _: &Scope) -> Result<Snapshot, Error> {
+    fn snapshot(&self, _: &SnapshotQuery) -> Result<ReleaseObjectSnapshot, Error> {
         Ok(self.objects()?.live.clone())
     }
 
-    fn describe_members(&self, groups: &mut [Group]) -> Result<(), Error> {
+    fn describe_members(&self, groups: &mut [ReplicationGroup]) -> Result<(), Error> {
         for group in groups {
             *group = self.release.servers().observe(&group.name);
         }
         Ok(())
     }
 
-    fn diagnose(&self) -> Vec<Finding> {
+    fn diagnose(&self) -> Vec<PodStartProblem> {
         Vec::new()
     }
 

@@ -7,9 +7,9 @@ use k8s_openapi::api::core::v1 as core;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
 use midships_client_kubernetes::Error;
 use midships_engine::step::Problem;
-use midships_operations_guards::Snapshot;
-use midships_operations_guards::checks::admission::Successor;
-use midships_operations_guards::objects::{Object, REVISION};
+use midships_operations_guards::ReleaseObjectSnapshot;
+use midships_operations_guards::checks::admission::ReplacementObject;
+use midships_operations_guards::objects::{ObjectMetadataAccess, REVISION};
 use midships_operations_guards::steps::{Command, RESIZE_REFUSED};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -71,7 +71,7 @@ impl HelmRevision {
 #[derive(Default)]
 pub struct SimulatedObjects {
     /// The StatefulSets, their pods and PVCs, and the Jobs that the guards delete.
-    pub live: Snapshot,
+    pub live: ReleaseObjectSnapshot,
     /// All objects that are not in `live`, by kind and name.
     pub stored: BTreeMap<(String, String), Value>,
     /// Whether the pods and PVCs are kept in sync with the state of the simulated servers.
@@ -110,7 +110,7 @@ fn status(server: &SimulatedServer) -> core::PodStatus {
 
 /// Returns the object with this name and UID, and creates it if needed. An object with the same
 /// name but another UID is removed.
-fn current<'a, K: Object>(
+fn current<'a, K: ObjectMetadataAccess>(
     all: &'a mut Vec<K>,
     (name, uid): (&str, &str),
     create: impl FnOnce() -> K,
@@ -149,7 +149,7 @@ impl SimulatedObjects {
     /// denies it.
     pub fn refusal<K: k8s_openapi::Resource>(
         &self,
-        successor: Option<Successor<K>>,
+        successor: Option<ReplacementObject<K>>,
     ) -> Option<Problem> {
         successor?.refusal(self.admit(K::KIND).err()?).unwrap()
     }
@@ -160,7 +160,7 @@ impl SimulatedObjects {
     }
 
     pub fn remove_servers(&mut self) {
-        (self.live, self.runs_servers) = (Snapshot::default(), false);
+        (self.live, self.runs_servers) = (ReleaseObjectSnapshot::default(), false);
     }
 
     /// Applies a revision, with one StatefulSet for each group.

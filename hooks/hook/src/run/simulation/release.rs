@@ -7,7 +7,7 @@ use std::rc::Rc;
 use midships_engine::simulation::BEGINNING;
 use midships_engine::step::{Moment, Problem};
 use midships_engine::world::{LeaseRecord, StoredJournal};
-use midships_operations_members::Kind;
+use midships_operations_members::GroupKind;
 use serde_json::{Value, json};
 
 use super::objects::{HelmRevision, SimulatedObjects};
@@ -89,7 +89,7 @@ pub enum JobOutcome {
 pub struct FamilyLayout {
     pub name: &'static str,
     pub chart: &'static str,
-    pub kind: Kind,
+    pub kind: GroupKind,
     pub groups: usize,
     pub size: usize,
     /// Whether the operation `restore_masters` refills this family's empty masters from their
@@ -100,7 +100,7 @@ pub struct FamilyLayout {
 const fn family(
     name: &'static str,
     chart: &'static str,
-    kind: Kind,
+    kind: GroupKind,
     groups: usize,
     size: usize,
 ) -> FamilyLayout {
@@ -110,18 +110,36 @@ const fn family(
         kind,
         groups,
         size,
-        restores: matches!(kind, Kind::Fixed) && size > 1,
+        restores: matches!(kind, GroupKind::Fixed) && size > 1,
     }
 }
 
 pub const FAMILIES: [FamilyLayout; 7] = [
-    family("Redis", "redis", Kind::Fixed, 1, 1),
-    family("Sentinel", "redis-sentinel", Kind::Monitored, 1, 3),
-    family("Redis Cluster", "redis-cluster", Kind::Coordinated, 2, 2),
-    family("Redis Cluster standby", "redis-cluster", Kind::Peers, 2, 2),
-    family("RocketMQ", "rocketmq", Kind::Fixed, 2, 2),
-    family("RocketMQ with controllers", "rocketmq", Kind::Elected, 2, 2),
-    family("RabbitMQ", "rabbitmq", Kind::Voters, 1, 3),
+    family("Redis", "redis", GroupKind::Fixed, 1, 1),
+    family("Sentinel", "redis-sentinel", GroupKind::Monitored, 1, 3),
+    family(
+        "Redis Cluster",
+        "redis-cluster",
+        GroupKind::Coordinated,
+        2,
+        2,
+    ),
+    family(
+        "Redis Cluster standby",
+        "redis-cluster",
+        GroupKind::Peers,
+        2,
+        2,
+    ),
+    family("RocketMQ", "rocketmq", GroupKind::Fixed, 2, 2),
+    family(
+        "RocketMQ with controllers",
+        "rocketmq",
+        GroupKind::Elected,
+        2,
+        2,
+    ),
+    family("RabbitMQ", "rabbitmq", GroupKind::Voters, 1, 3),
 ];
 
 /// An event that interrupts a Job after it has made a given number of simulated calls.
@@ -280,7 +298,7 @@ impl SimulatedRelease {
                 // Give the master an acknowledged write that no replica has, except with a quorum
                 // or on a standby. A standby acknowledges no write, and what only one of its
                 // servers has is still in the continuous backup.
-                let is_asynchronous = !matches!(kind, Kind::Voters | Kind::Peers);
+                let is_asynchronous = !matches!(kind, GroupKind::Voters | GroupKind::Peers);
                 let unreplicated = Vec::from_iter(is_asynchronous.then(|| servers.write()));
                 servers.get("g0-0").log.extend(unreplicated);
                 servers.get("g0-0").pod = if state == InitialState::MasterDown {
@@ -291,12 +309,14 @@ impl SimulatedRelease {
             }
             // These states cannot occur with controllers, which reset a replica that is ahead or
             // has diverged.
-            InitialState::ReplicaAhead | InitialState::ReplicaDiverged if kind == Kind::Elected => {
+            InitialState::ReplicaAhead | InitialState::ReplicaDiverged
+                if kind == GroupKind::Elected =>
+            {
                 return None;
             }
             // A standby's servers cannot diverge, because they all apply the same continuous
             // backup.
-            InitialState::ReplicaDiverged if kind == Kind::Peers => return None,
+            InitialState::ReplicaDiverged if kind == GroupKind::Peers => return None,
             // These states apply only to a family that restores masters from replicas. In the
             // others, a replica is reset when its node returns, so it loses only writes that any
             // failover would lose.
@@ -334,7 +354,7 @@ impl SimulatedRelease {
                 servers.stop("g0-1");
             }
             InitialState::ReplicaPartial => servers.get(replica?).log_start = 2,
-            InitialState::ControllersLost if kind != Kind::Elected => return None,
+            InitialState::ControllersLost if kind != GroupKind::Elected => return None,
             InitialState::ControllersLost => servers
                 .all
                 .iter_mut()

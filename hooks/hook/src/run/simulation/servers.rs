@@ -3,13 +3,15 @@
 
 use std::collections::BTreeSet;
 
-use midships_client_kubernetes::Claim;
+use midships_client_kubernetes::Pvc;
 use midships_client_kubernetes::nodes::StrandedPod;
 use midships_engine::simulation::BEGINNING;
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::CommandFault;
-use midships_operations_members::{Command, Group, Kind, Lineage, Role, ServerInstruction};
-use midships_operations_rocketmq::copies::vocabulary::Volume;
+use midships_operations_members::{
+    Command, GroupKind, LogComparison, ReplicationGroup, ReplicationRole, ServerInstruction,
+};
+use midships_operations_rocketmq::copies::vocabulary::BrokerVolumeState;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum PodState {
@@ -33,7 +35,7 @@ pub struct SimulatedServer {
     /// The index of the first write in `log` that the server really holds.
     pub log_start: usize,
     /// The content of the server's volume, as the operations on RocketMQ's stores observe it.
-    pub volume: Volume,
+    pub volume: BrokerVolumeState,
     /// Whether the server is registered with the RocketMQ controllers.
     pub is_registered: bool,
     /// Whether the volume is new, and no server has started on it.
@@ -54,7 +56,7 @@ pub struct SimulatedServer {
 
 #[derive(Debug)]
 pub struct SimulatedServers {
-    pub kind: Kind,
+    pub kind: GroupKind,
     pub all: Vec<SimulatedServer>,
     /// The writes that must stay on some volume.
     pub acknowledged: BTreeSet<u32>,
@@ -70,8 +72,8 @@ pub struct SimulatedServers {
     now: Moment,
 }
 
-pub fn declined(why: &str) -> Unanswered {
-    Unanswered {
+pub fn declined(why: &str) -> RequestFailure {
+    RequestFailure {
         object: "the simulation".to_owned(),
         why: why.to_owned(),
     }
@@ -100,7 +102,7 @@ impl SimulatedServer {
 
     pub fn lose_volume(&mut self) {
         (self.log, self.is_blank, self.is_claim_deleted) = (Vec::new(), true, false);
-        (self.log_start, self.volume) = (0, Volume::default());
+        (self.log_start, self.volume) = (0, BrokerVolumeState::default());
         self.volume.is_new = true;
         self.volumes += 1;
     }
@@ -109,15 +111,15 @@ impl SimulatedServer {
 impl SimulatedServers {
     /// Creates `groups` groups of `size` servers, named `g0-0`, `g0-1` and so on. The first server
     /// of each group is its master.
-    pub fn new(kind: Kind, groups: usize, size: usize) -> Self {
+    pub fn new(kind: GroupKind, groups: usize, size: usize) -> Self {
         let server = |(group, index)| SimulatedServer {
             name: format!("g{group}-{index}"),
             group,
             pod: PodState::Running,
-            is_master: index == 0 && kind != Kind::Peers,
+            is_master: index == 0 && kind != GroupKind::Peers,
             log: Vec::new(),
             log_start: 0,
-            volume: Volume::default(),
+            volume: BrokerVolumeState::default(),
             is_registered: true,
             is_blank: false,
             is_claim_deleted: false,
@@ -171,7 +173,7 @@ impl SimulatedServers {
             .all
             .iter()
             .filter(|server| server.group == group && server.responds());
-        if self.kind == Kind::Peers {
+        if self.kind == GroupKind::Peers {
             return responding.max_by_key(|server| server.log.len());
         }
         responding.find(|server| server.is_master)
@@ -209,19 +211,19 @@ impl SimulatedServers {
                 _ if server.volume.held.is_some() => {}
                 (PodState::Running, Some(log)) if !server.is_master && follows => {
                     // An empty RocketMQ replica starts at the newest commit log file.
-                    if kind == Kind::Fixed && server.log.is_empty() {
+                    if kind == GroupKind::Fixed && server.log.is_empty() {
                         server.log_start = log.len().saturating_sub(1);
                     }
                     (server.log, server.is_blank) = (log, false);
                 }
                 // A RocketMQ replica continues to replicate from its own offset, even if its
                 // earlier writes differ from the master's.
-                (PodState::Running, Some(log)) if !server.is_master && kind == Kind::Fixed => {
+                (PodState::Running, Some(log)) if !server.is_master && kind == GroupKind::Fixed => {
                     server
                         .log
                         .extend(log.get(server.log.len()..).unwrap_or_default());
                 }
-                (PodState::Running, None) if !server.is_master && kind == Kind::Fixed => {
+                (PodState::Running, None) if !server.is_master && kind == GroupKind::Fixed => {
                     server.is_blank = false;
                 }
                 _ => {}
@@ -234,7 +236,7 @@ impl SimulatedServers {
                 .iter()
                 .filter(|other| other.group == server.group)
                 .max_by_key(|other| other.log.len());
-            let is_fed = self.kind == Kind::Peers
+            let is_fed = self.kind == GroupKind::Peers
                 && server.responds()
                 && longest.is_some_and(|it| it.name == server.name);
             if self.is_busy && (is_fed || server.accepts_writes(now)) {
@@ -244,7 +246,7 @@ impl SimulatedServers {
                 // is up to date.
                 let holds = |(other, server): &(usize, &mut SimulatedServer)| {
                     *other == index
-                        || ((self.kind == Kind::Voters || (is_fed && server.log == log))
+                        || ((self.kind == GroupKind::Voters || (is_fed && server.log == log))
                             && server.responds())
                 };
                 self.all
@@ -254,7 +256,7 @@ impl SimulatedServers {
                     .for_each(|(_, server)| server.log.push(write));
             }
         }
-        if self.kind == Kind::Voters {
+        if self.kind == GroupKind::Voters {
             self.elect();
         }
     }
@@ -264,7 +266,7 @@ impl SimulatedServers {
     pub fn elect(&mut self) {
         let is_gone = |server: &&SimulatedServer| {
             server.is_master
-                && (server.is_blank || (self.kind == Kind::Voters && !server.responds()))
+                && (server.is_blank || (self.kind == GroupKind::Voters && !server.responds()))
         };
         for group in self
             .all
@@ -276,7 +278,7 @@ impl SimulatedServers {
             let candidates = self.all.iter().filter(|server| {
                 // A quorum group may elect a server whose PVC is being deleted, because a Raft
                 // election knows nothing about PVCs.
-                let is_eligible = self.kind == Kind::Voters || !server.is_claim_deleted;
+                let is_eligible = self.kind == GroupKind::Voters || !server.is_claim_deleted;
                 server.group == group && server.responds() && is_eligible
             });
             if let Some(name) = candidates
@@ -296,7 +298,7 @@ impl SimulatedServers {
         }
     }
 
-    pub fn groups(&self) -> Vec<Group> {
+    pub fn groups(&self) -> Vec<ReplicationGroup> {
         let numbers: BTreeSet<_> = self.all.iter().map(|server| server.group).collect();
         let pods = |number| {
             self.all
@@ -306,7 +308,7 @@ impl SimulatedServers {
         };
         numbers
             .into_iter()
-            .map(|number| Group::new(format!("g{number}"), self.kind, pods(number)))
+            .map(|number| ReplicationGroup::new(format!("g{number}"), self.kind, pods(number)))
             .collect()
     }
 
@@ -321,7 +323,7 @@ impl SimulatedServers {
     }
 
     /// Returns a group as the adapters observe it. A server that does not respond reveals nothing about its data.
-    pub fn observe(&self, name: &str) -> Group {
+    pub fn observe(&self, name: &str) -> ReplicationGroup {
         let mut group = self
             .groups()
             .into_iter()
@@ -334,10 +336,10 @@ impl SimulatedServers {
                 .find(|server| server.name == member.pod)
                 .unwrap();
             member.uid = (server.pod != PodState::Evicted).then(|| server.pod_uid());
-            member.claim = Some(Claim {
+            member.claim = Some(Pvc {
                 name: server.name.clone(),
                 uid: server.claim(),
-                ..Claim::default()
+                ..Pvc::default()
             });
             (member.is_ready, member.is_claim_deleted) =
                 (server.responds(), server.is_claim_deleted);
@@ -355,7 +357,7 @@ impl SimulatedServers {
                 (server.pod == PodState::Unreachable).then(|| "node".to_owned());
             member.eviction_refusal =
                 (!self.may_evict(server)).then(|| "the budget allows no eviction".to_owned());
-            if self.kind == Kind::Voters {
+            if self.kind == GroupKind::Voters {
                 let is_shared = |write: &&u32| {
                     self.all
                         .iter()
@@ -376,14 +378,14 @@ impl SimulatedServers {
                         && other.log.starts_with(&server.log)
                 };
                 let is_in_sync = match self.kind {
-                    Kind::Peers => self.all.iter().any(has_copy),
+                    GroupKind::Peers => self.all.iter().any(has_copy),
                     _ if !server.is_registered => false,
-                    kind => self.follows(server) || (kind == Kind::Fixed && master.is_some()),
+                    kind => self.follows(server) || (kind == GroupKind::Fixed && master.is_some()),
                 };
                 member.role = if server.is_master {
-                    Role::Master
+                    ReplicationRole::Master
                 } else {
-                    Role::Replica { is_in_sync }
+                    ReplicationRole::Replica { is_in_sync }
                 };
                 member.log_start = server.log_start as u64;
                 member.offset = Some(server.log.len() as u64);
@@ -395,15 +397,15 @@ impl SimulatedServers {
                         .any(|(one, other)| one != other)
                 });
                 member.lineage = if differs {
-                    Lineage::Diverged
+                    LogComparison::Diverged
                 } else {
-                    Lineage::Shared
+                    LogComparison::Shared
                 };
                 member.fenced_until = server.fence.map(|(until, _)| until);
                 (member.is_preferred, member.is_favorite, member.is_excluded) = (
                     server.is_preferred,
                     server.is_preferred,
-                    server.is_excluded || self.kind == Kind::Elected,
+                    server.is_excluded || self.kind == GroupKind::Elected,
                 );
             }
         }
@@ -440,7 +442,7 @@ impl SimulatedServers {
                 // Simulate the data after a switchover. A former RocketMQ master drops the writes
                 // that the new master lacks, while Redis pauses writes until the replica has them
                 // all.
-                if kind == Kind::Elected {
+                if kind == GroupKind::Elected {
                     self.get(&master.name).log = target.log;
                 } else {
                     self.get(pod).log = master.log;
@@ -500,7 +502,10 @@ impl SimulatedServers {
             if server.is_claim_deleted {
                 let is_candidate = !server.is_master
                     && !server.is_excluded
-                    && !matches!(self.kind, Kind::Fixed | Kind::Voters | Kind::Peers);
+                    && !matches!(
+                        self.kind,
+                        GroupKind::Fixed | GroupKind::Voters | GroupKind::Peers
+                    );
                 assert!(was_doomed || !is_candidate, "{server:?} can be promoted");
             } else {
                 assert!(

@@ -6,18 +6,19 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use midships_actions::ACTION_JOURNAL;
-use midships_engine::report::{Outcome, Report};
+use midships_engine::report::{Outcome, ProgressMessage};
 use midships_engine::runner;
-use midships_engine::step::{Moment, Operation, Problem, Step, Unanswered};
+use midships_engine::step::{Moment, Operation, Problem, RequestFailure, Step};
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, StoredJournal, World,
+    CommandFault, CommandPermit, Interrupted, LeasePriority, LeaseRecord, RunnerIo, StoreFault,
+    StoredJournal,
 };
-use midships_operations_guards::checks::admission::Successor;
-use midships_operations_guards::{self as guards, Snapshot};
+use midships_operations_guards::checks::admission::ReplacementObject;
+use midships_operations_guards::{self as guards, ReleaseObjectSnapshot};
 use midships_operations_members as members;
 use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::restore_masters::vocabulary::{
-    Answer, Command, Query, UnreadyMaster,
+    Command, Query, RestoreQueryAnswer, UnreadyMaster,
 };
 
 use super::release::{JobInterruption, SimulatedRelease};
@@ -121,7 +122,8 @@ pub trait StepSimulator {
     type Command;
     const SECTION: &'static str;
 
-    fn ask(release: &SimulatedRelease, query: &Self::Query) -> Result<Self::Answer, Unanswered>;
+    fn ask(release: &SimulatedRelease, query: &Self::Query)
+    -> Result<Self::Answer, RequestFailure>;
     fn perform(release: &SimulatedRelease, command: &Self::Command) -> Result<(), CommandFault>;
 }
 
@@ -129,17 +131,21 @@ pub struct MemberSimulator;
 
 impl StepSimulator for MemberSimulator {
     type Query = String;
-    type Answer = members::Group;
+    type Answer = members::ReplicationGroup;
     type Command = members::Command;
     const SECTION: &'static str = ACTION_JOURNAL;
 
-    fn ask(release: &SimulatedRelease, group: &String) -> Result<members::Group, Unanswered> {
+    fn ask(
+        release: &SimulatedRelease,
+        group: &String,
+    ) -> Result<members::ReplicationGroup, RequestFailure> {
         let mut group = release.servers().observe(group);
         if release.checks_admission.get() && release.denies_anything() {
             let objects = release.objects();
             for member in group.members.iter_mut().filter(|it| !it.is_claim_deleted) {
-                let pod = objects.refusal(Successor::of_pod(&objects.live, &member.pod));
-                let claim = objects.refusal(Successor::of_claim(&objects.live, &member.pod));
+                let pod = objects.refusal(ReplacementObject::of_pod(&objects.live, &member.pod));
+                let claim =
+                    objects.refusal(ReplacementObject::of_claim(&objects.live, &member.pod));
                 let denial = pod.or(claim).map(|problem| problem.why);
                 member.eviction_refusal = member.eviction_refusal.take().or(denial);
             }
@@ -155,12 +161,15 @@ impl StepSimulator for MemberSimulator {
 pub struct GuardSimulator;
 
 impl StepSimulator for GuardSimulator {
-    type Query = guards::Scope;
-    type Answer = Arc<Snapshot>;
+    type Query = guards::SnapshotQuery;
+    type Answer = Arc<ReleaseObjectSnapshot>;
     type Command = guards::steps::Command;
     const SECTION: &'static str = GUARD_JOURNAL;
 
-    fn ask(release: &SimulatedRelease, _: &guards::Scope) -> Result<Arc<Snapshot>, Unanswered> {
+    fn ask(
+        release: &SimulatedRelease,
+        _: &guards::SnapshotQuery,
+    ) -> Result<Arc<ReleaseObjectSnapshot>, RequestFailure> {
         Ok(Arc::new(release.objects().live.clone()))
     }
 
@@ -189,11 +198,14 @@ pub fn broker_pod(server: &SimulatedServer) -> String {
 
 impl StepSimulator for MasterRestoreSimulator {
     type Query = Query;
-    type Answer = Answer;
+    type Answer = RestoreQueryAnswer;
     type Command = Command;
     const SECTION: &'static str = RESTORE_JOURNAL;
 
-    fn ask(release: &SimulatedRelease, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(
+        release: &SimulatedRelease,
+        query: &Query,
+    ) -> Result<RestoreQueryAnswer, RequestFailure> {
         let servers = &mut *release.servers();
         let (Query::LogEnd(broker)
         | Query::IsEmpty(broker)
@@ -208,18 +220,18 @@ impl StepSimulator for MasterRestoreSimulator {
                     pod: broker_pod(master),
                     has_new_volume: master.is_blank,
                 });
-            return Ok(Answer::Unready(unready.collect()));
+            return Ok(RestoreQueryAnswer::Unready(unready.collect()));
         };
         let server = server(servers, broker);
         Ok(match query {
             _ if server.pod != PodState::Running => {
                 return Err(declined("the container is not running"));
             }
-            Query::IsEmpty(_) => Answer::IsEmpty(server.is_blank),
+            Query::IsEmpty(_) => RestoreQueryAnswer::IsEmpty(server.is_blank),
             Query::LogEnd(_) if server.is_blank => return Err(declined("connection refused")),
-            Query::LogEnd(_) => Answer::LogEnd(server.log.len().try_into().unwrap()),
-            Query::UnsyncedTopics(_) => Answer::Topics(BTreeMap::new()),
-            _ => Answer::Parts(BTreeSet::new()),
+            Query::LogEnd(_) => RestoreQueryAnswer::LogEnd(server.log.len().try_into().unwrap()),
+            Query::UnsyncedTopics(_) => RestoreQueryAnswer::Topics(BTreeMap::new()),
+            _ => RestoreQueryAnswer::Parts(BTreeSet::new()),
         })
     }
 
@@ -277,7 +289,7 @@ impl<'a, V: StepSimulator> SimulatedWorld<'a, V> {
     }
 }
 
-impl<V: StepSimulator> World for SimulatedWorld<'_, V> {
+impl<V: StepSimulator> RunnerIo for SimulatedWorld<'_, V> {
     type Query = V::Query;
     type Answer = V::Answer;
     type Command = V::Command;
@@ -301,7 +313,7 @@ impl<V: StepSimulator> World for SimulatedWorld<'_, V> {
     fn ask(
         &mut self,
         queries: &[V::Query],
-    ) -> Result<Vec<Result<V::Answer, Unanswered>>, Interrupted> {
+    ) -> Result<Vec<Result<V::Answer, RequestFailure>>, Interrupted> {
         self.process.request()?;
         Ok(queries
             .iter()
@@ -309,7 +321,11 @@ impl<V: StepSimulator> World for SimulatedWorld<'_, V> {
             .collect())
     }
 
-    fn perform(&mut self, command: &V::Command, permit: &Permit) -> Result<(), CommandFault> {
+    fn perform(
+        &mut self,
+        command: &V::Command,
+        permit: &CommandPermit,
+    ) -> Result<(), CommandFault> {
         self.process.request().map_err(CommandFault::Interrupted)?;
         assert_eq!(permit.epoch(), self.process.release.lease.borrow().epoch);
         let performed = V::perform(&self.process.release, command);
@@ -354,7 +370,7 @@ impl<V: StepSimulator> World for SimulatedWorld<'_, V> {
         true
     }
 
-    fn priority(&mut self, lease: &LeaseRecord) -> Priority {
+    fn priority(&mut self, lease: &LeaseRecord) -> LeasePriority {
         let process = self.process;
         if process
             .hold
@@ -362,7 +378,7 @@ impl<V: StepSimulator> World for SimulatedWorld<'_, V> {
             .is_some_and(|hold| hold.is_broken(lease, &process.identity))
             || self.has_successor()
         {
-            return Priority::Yield;
+            return LeasePriority::Yield;
         }
         process
             .succession
@@ -374,5 +390,5 @@ impl<V: StepSimulator> World for SimulatedWorld<'_, V> {
         !self.is_unranked && self.process.is_outranked()
     }
 
-    fn report(&mut self, _: &Report) {}
+    fn report(&mut self, _: &ProgressMessage) {}
 }

@@ -8,11 +8,11 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
-use midships_client_kubernetes::{Apply, Error};
+use midships_client_kubernetes::{ApplyMode, Error};
 use midships_engine::step::Problem;
-use midships_model::input::Connection;
-use midships_operations_guards::Rollout;
-use midships_operations_guards::objects::{Object, reference};
+use midships_model::input::ConnectionSecretContent;
+use midships_operations_guards::HelmRollout;
+use midships_operations_guards::objects::{ObjectMetadataAccess, reference};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 
@@ -33,7 +33,7 @@ const LOGIN_WAIT: Duration = Duration::from_secs(150);
 
 /// The keys of the Secret. `None` while the credentials do not exist.
 fn entries(
-    connection: &Connection,
+    connection: &ConnectionSecretContent,
     credentials: Option<&Path>,
 ) -> Option<BTreeMap<String, String>> {
     let mut data = connection.data.clone();
@@ -66,8 +66,8 @@ fn entries(
 /// temporary ConfigMap.
 fn owner(
     env: &impl Kubernetes,
-    rollout: &Rollout,
-    connection: &Connection,
+    rollout: &HelmRollout,
+    connection: &ConnectionSecretContent,
 ) -> Result<Option<OwnerReference>, Error> {
     for name in [&connection.secret, &rollout.object("journal")] {
         if let Some(map) = env.get::<ConfigMap>(name)? {
@@ -82,7 +82,7 @@ fn owner(
     let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}});
 
     Ok(Some(reference(
-        &env.apply::<ConfigMap>(map, Apply::Normal)?,
+        &env.apply::<ConfigMap>(map, ApplyMode::Normal)?,
     )))
 }
 
@@ -114,7 +114,7 @@ fn await_login(run: &JobRun<'_, impl Environment>, old: &Secret, new: &BTreeMap<
 /// servers may not accept a new password earlier.
 pub fn reconcile(
     run: &JobRun<'_, impl Environment>,
-    rollout: &Rollout,
+    rollout: &HelmRollout,
     stage: ConnectionSecretPhase,
 ) -> Result<(), Failure> {
     let (env, credentials) = (run.env, run.access.credentials.as_deref());
@@ -167,7 +167,7 @@ pub fn reconcile(
     secret["metadata"]["labels"][CLUSTER_LABEL] = json!(cluster);
     let Some(existing) = existing else {
         secret["data"] = data;
-        return Ok(env.apply::<Secret>(secret, Apply::Normal).map(drop)?);
+        return Ok(env.apply::<Secret>(secret, ApplyMode::Normal).map(drop)?);
     };
     if stage == ConnectionSecretPhase::Applied {
         // Replace all of the Secret's data. Unlike a server-side apply, this also overwrites manual
@@ -194,7 +194,7 @@ mod tests {
 
     #[test]
     fn the_uri_encodes_the_credentials_and_waits_for_them() {
-        let mut connection: Connection = serde_json::from_value(
+        let mut connection: ConnectionSecretContent = serde_json::from_value(
             json!({"scheme": "amqp", "path": "/%2F", "data": {"host": "a-b.c", "port": "1"}}),
         )
         .unwrap();

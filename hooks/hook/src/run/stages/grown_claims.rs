@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
-use midships_client_kubernetes::growth::{GrownClaim, growth};
+use midships_client_kubernetes::growth::{DesiredClaimSize, growth};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
-use midships_client_kubernetes::{Claim, Error, nodes};
+use midships_client_kubernetes::{Error, Pvc, nodes};
 use midships_engine::world::CommandFault;
-use midships_operations_guards::Snapshot;
-use midships_operations_guards::objects::Object;
+use midships_operations_guards::ReleaseObjectSnapshot;
+use midships_operations_guards::objects::ObjectMetadataAccess;
 use midships_operations_guards::volumes::VolumeClassAndSize;
-use midships_operations_members::Group;
+use midships_operations_members::ReplicationGroup;
 
 use crate::run::environment::Environment;
 
@@ -31,7 +31,12 @@ fn remembered(env: &impl Environment, pods: &[String]) -> PvcSizes {
 }
 
 /// Records the sizes that the new PVCs of these pods need.
-pub fn remember(env: &impl Environment, live: &Snapshot, groups: &[Group], pods: &[String]) {
+pub fn remember(
+    env: &impl Environment,
+    live: &ReleaseObjectSnapshot,
+    groups: &[ReplicationGroup],
+    pods: &[String],
+) {
     let mut sizes = sizes(live, groups, pods);
     for (pod, earlier) in remembered(env, pods) {
         let size = sizes.entry(pod).or_default();
@@ -53,7 +58,7 @@ pub fn restore(env: &impl Environment, cluster: &str, pods: &[String]) -> Result
 }
 
 /// The largest request in the group of each pod, where that exceeds its claim template.
-fn sizes(live: &Snapshot, groups: &[Group], pods: &[String]) -> PvcSizes {
+fn sizes(live: &ReleaseObjectSnapshot, groups: &[ReplicationGroup], pods: &[String]) -> PvcSizes {
     let size = |pod: &String| {
         let group = groups.iter().find(|group| group.member(pod).is_some())?;
         let claims = group
@@ -76,13 +81,13 @@ fn sizes(live: &Snapshot, groups: &[Group], pods: &[String]) -> PvcSizes {
 fn expand(env: &impl Environment, cluster: &str, sizes: &PvcSizes) -> Result<(), Error> {
     let wanted: Vec<_> = sizes
         .iter()
-        .map(|(pod, size)| GrownClaim::of(pod, *size))
+        .map(|(pod, size)| DesiredClaimSize::of(pod, *size))
         .collect();
     let mut obstacle = "the new PVCs are not bound".to_owned();
     'waiting: for _ in 0..POLLS {
         let selector = format!("{CLUSTER_LABEL}={cluster}");
         let summarize = |claim: PersistentVolumeClaim| {
-            Some(Claim::from(claim)).filter(|claim| claim.capacity.is_some())
+            Some(Pvc::from(claim)).filter(|claim| claim.capacity.is_some())
         };
         if let Ok(growth) = growth(&wanted, &env.list_with(&selector, summarize)?) {
             if growth.told.is_empty() && growth.under_way.is_empty() {

@@ -3,10 +3,10 @@
 
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::ConfigMap;
-use midships_client_kubernetes::{Apply, Error};
+use midships_client_kubernetes::{ApplyMode, Error};
 use midships_engine::journal::Journal;
 use midships_operations_guards::objects::reference;
-use midships_operations_guards::{Guard, Stage};
+use midships_operations_guards::{GuardOperation, GuardStage};
 use serde_json::json;
 
 use crate::engine::execution::PhaseExecution;
@@ -20,28 +20,28 @@ use crate::run::job::JobRun;
 pub fn run(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
-    stage: Stage,
+    stage: GuardStage,
 ) -> Result<(), Failure> {
     let (env, rollout) = (run.env, &it.rollout);
     let applies = match stage {
         // If the journal is missing, skip this stage. The post-upgrade Job runs it after Helm has
         // recreated the journal.
-        Stage::Protect => !it.lacks_store,
-        Stage::Install => rollout.rendering.has_install_store,
-        Stage::Resize => it.live.outdated().next().is_some(),
+        GuardStage::Protect => !it.lacks_store,
+        GuardStage::Install => rollout.rendering.has_install_store,
+        GuardStage::Resize => it.live.outdated().next().is_some(),
         _ => true,
     };
     if !applies || !rollout.rendering.has_guards {
         return Ok(());
     }
     let identity = env.identity();
-    let guard = Guard::new(stage, rollout, &it.live, &identity);
+    let guard = GuardOperation::new(stage, rollout, &it.live, &identity);
     let has_steps = !guard.steps(&env.snapshot(&rollout.scope())?).is_empty();
     let has_open_plan = || {
         env.journal(GUARD_JOURNAL)
             .is_ok_and(|stored| Journal::verify(&stored).is_ok_and(|it| it.open().is_some()))
     };
-    if stage != Stage::Install && (has_steps || has_open_plan()) {
+    if stage != GuardStage::Install && (has_steps || has_open_plan()) {
         env.run_guard(&guard, &rollout.desired.full_name, &run.execution())?;
     } else if has_steps {
         let job = rollout.object("before");
@@ -61,7 +61,7 @@ fn create_store(env: &impl Kubernetes, job: &str) -> Result<(), Error> {
     for suffix in ["journal", "operations"] {
         let metadata = json!({"name": format!("{job}-{suffix}"), "ownerReferences": owners});
         let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata});
-        env.apply::<ConfigMap>(map, Apply::Normal)?;
+        env.apply::<ConfigMap>(map, ApplyMode::Normal)?;
     }
     Ok(())
 }

@@ -6,7 +6,9 @@ use std::rc::Rc;
 use midships_actions::ACTION_JOURNAL;
 use midships_engine::journal::Journal;
 use midships_engine::step::PlanningOutcome;
-use midships_operations_members::{Group, Kind, MemberOperation, MemberStep, Request, Role};
+use midships_operations_members::{
+    GroupKind, MemberOperation, MemberRequest, MemberStep, ReplicationGroup, ReplicationRole,
+};
 
 use super::checks::unfinished;
 use crate::engine::execution::PhaseExecution;
@@ -93,7 +95,7 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
         })
     }
 
-    fn adapter(&self, request: &Request, is_preview: bool) -> SwitchoverAndRebuildAdapter {
+    fn adapter(&self, request: &MemberRequest, is_preview: bool) -> SwitchoverAndRebuildAdapter {
         let claims = request.claims();
         SwitchoverAndRebuildAdapter {
             is_preview,
@@ -115,9 +117,9 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
     /// Creates the operation for a switchover, rebuild or write stop. When it discards a volume,
     /// the hash that identifies its plan includes the PVC, so that a Job which replaces several
     /// volumes never resumes the plan of the wrong one.
-    fn operation(&self, request: &Request) -> MemberOperation {
+    fn operation(&self, request: &MemberRequest) -> MemberOperation {
         let fingerprint = match request {
-            Request::Discard(_, claim) => format!("{}/{claim}", self.run.env.job_name()),
+            MemberRequest::Discard(_, claim) => format!("{}/{claim}", self.run.env.job_name()),
             _ => self.run.env.job_name(),
         };
         MemberOperation::new(request.clone(), self.servers.groups(), &fingerprint)
@@ -128,18 +130,20 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
     }
 
     /// The pods of the masters that a request may replace with a replica.
-    fn leaving(&self, request: &Request) -> Result<Vec<String>, Failure> {
+    fn leaving(&self, request: &MemberRequest) -> Result<Vec<String>, Failure> {
         let is_claimed = |pod: &String| request.claims().iter().any(|(named, _)| *named == pod);
-        let is_leaving = |group: &Group, master: &String| match (request, group.kind) {
-            (Request::Switchover(None) | Request::Stop, Kind::Elected) => true,
-            (Request::Switchover(Some(to)), Kind::Elected) => {
+        let is_leaving = |group: &ReplicationGroup, master: &String| match (request, group.kind) {
+            (MemberRequest::Switchover(None) | MemberRequest::Stop, GroupKind::Elected) => true,
+            (MemberRequest::Switchover(Some(to)), GroupKind::Elected) => {
                 to != master && group.member(to).is_some()
             }
             // Only RocketMQ's groups (`Elected` and `Fixed`) need an extra comparison. In other
             // groups, the replicated log holds all state.
-            (_, kind) => matches!(kind, Kind::Elected | Kind::Fixed) && is_claimed(master),
+            (_, kind) => {
+                matches!(kind, GroupKind::Elected | GroupKind::Fixed) && is_claimed(master)
+            }
         };
-        let find = |groups: Vec<Group>, role| -> Vec<String> {
+        let find = |groups: Vec<ReplicationGroup>, role| -> Vec<String> {
             let members = groups.iter().flat_map(|group| {
                 group
                     .members
@@ -148,18 +152,18 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
             });
             members.map(|member| member.pod.clone()).collect()
         };
-        let candidates = find(self.servers.groups(), Role::Unknown);
+        let candidates = find(self.servers.groups(), ReplicationRole::Unknown);
         if candidates.is_empty() {
             return Ok(candidates);
         }
         Ok(find(
             self.observe(&candidates.iter().map(String::as_str).collect::<Vec<_>>())?,
-            Role::Master,
+            ReplicationRole::Master,
         ))
     }
 
     /// Carries out a request, after the repairs and comparisons that it depends on.
-    pub fn run(&self, request: &Request) -> Result<(), Failure> {
+    pub fn run(&self, request: &MemberRequest) -> Result<(), Failure> {
         let (
             JobRun {
                 env,
@@ -192,7 +196,7 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
     }
 
     /// Plans a request without taking the lease or changing anything.
-    pub fn preview(&self, request: &Request) -> Result<PlanningOutcome<MemberStep>, Failure> {
+    pub fn preview(&self, request: &MemberRequest) -> Result<PlanningOutcome<MemberStep>, Failure> {
         for (pod, _) in request.claims() {
             self.examine(&[DataInspection::SoleData(pod)])?;
         }
@@ -215,8 +219,13 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
                 .open()
                 .is_some_and(|open| open.plan.fingerprint.contains('/'))
         });
-        if is_interrupted || matches!(self.preview(&Request::Reopen)?, PlanningOutcome::Steps(_)) {
-            self.run(&Request::Reopen)?;
+        if is_interrupted
+            || matches!(
+                self.preview(&MemberRequest::Reopen)?,
+                PlanningOutcome::Steps(_)
+            )
+        {
+            self.run(&MemberRequest::Reopen)?;
         }
         Ok(())
     }
@@ -232,24 +241,24 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
 
     /// Queries the state of the groups that contain these pods. Servers that do not respond stay
     /// unknown.
-    pub fn observe(&self, pods: &[&str]) -> Result<Vec<Group>, Failure> {
+    pub fn observe(&self, pods: &[&str]) -> Result<Vec<ReplicationGroup>, Failure> {
         let mut groups = self.servers.groups();
         groups.retain(|group| pods.iter().any(|pod| group.member(pod).is_some()));
         let names: Vec<_> = groups.into_iter().map(|group| group.name).collect();
         self.run
             .env
-            .observe_members(self.adapter(&Request::Reopen, false), &names)
+            .observe_members(self.adapter(&MemberRequest::Reopen, false), &names)
     }
 
     /// Whether a pod's server replicates from a master, or tries to.
     pub fn is_replica(&self, pod: &str) -> Result<bool, Failure> {
         let groups = self.observe(&[pod])?;
         let mut members = groups.iter().filter_map(|group| group.member(pod));
-        Ok(members.any(|member| matches!(member.role, Role::Replica { .. })))
+        Ok(members.any(|member| matches!(member.role, ReplicationRole::Replica { .. })))
     }
 
     /// Fills in the members of the groups from Kubernetes only, without querying the servers.
-    fn objects(&self, mut groups: Vec<Group>) -> Result<Vec<Group>, Failure> {
+    fn objects(&self, mut groups: Vec<ReplicationGroup>) -> Result<Vec<ReplicationGroup>, Failure> {
         self.run.env.describe_members(&mut groups)?;
         Ok(groups)
     }
@@ -277,7 +286,7 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
     /// Compares the logs of a group with fixed roles, unless its master has provably lost nothing since the `old` record.
     fn compare_after_restart(
         &self,
-        group: &Group,
+        group: &ReplicationGroup,
         old: &InSyncRecord,
         is_thorough: bool,
     ) -> Result<(), Failure> {
@@ -296,7 +305,7 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
         let master = group
             .members
             .iter()
-            .find(|it| is_whole && it.role == Role::Master);
+            .find(|it| is_whole && it.role == ReplicationRole::Master);
         if let Some(master) = master
             .filter(|it| !was_seen(old, it) && (is_thorough || it.log_bytes <= QUICK_COMPARISON))
         {
@@ -310,12 +319,12 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
     /// since the last record are queried.
     fn record_in_sync(&self, is_thorough: bool) -> Result<(), Failure> {
         let mut groups = self.servers.groups();
-        groups.retain(|group| group.members.len() > 1 && group.kind != Kind::Voters);
+        groups.retain(|group| group.members.len() > 1 && group.kind != GroupKind::Voters);
         if groups.is_empty() || self.run.env.hold().is_none() {
             return Ok(());
         }
         let (groups, old) = (self.objects(groups)?, self.in_sync());
-        for group in groups.iter().filter(|group| group.kind == Kind::Fixed) {
+        for group in groups.iter().filter(|group| group.kind == GroupKind::Fixed) {
             self.compare_after_restart(group, &old, is_thorough)?;
         }
         let members = || groups.iter().flat_map(|group| &group.members);
@@ -329,7 +338,7 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
         new.retain(|pod, _| members().any(|member| member.pod == *pod));
         for member in observed
             .into_iter()
-            .filter(Group::is_in_sync)
+            .filter(ReplicationGroup::is_in_sync)
             .flat_map(|group| group.members)
         {
             new.extend(unbroken_since(&member).map(|start| (member.pod, start)));

@@ -22,7 +22,7 @@ mod zones;
 
 use midships_client_kubernetes::Reason;
 use midships_engine::report::Outcome;
-use midships_operations_members::Request;
+use midships_operations_members::MemberRequest;
 
 use self::members::SwitchoverAndRebuildRunner;
 use super::environment::Environment;
@@ -144,10 +144,14 @@ fn perform(
         Stage::RequireNoPlan => checks::no_open_plan(run)?,
         Stage::RevokePasswordJob => hook_objects::revoke_password_job(env, rollout)?,
         Stage::SaveData => operations::save_data(run, installation)?,
-        Stage::StopWrites if release.has_elected_masters() => members()?.run(&Request::Stop)?,
+        Stage::StopWrites if release.has_elected_masters() => {
+            members()?.run(&MemberRequest::Stop)?
+        }
         Stage::StopWrites => env.log("the masters keep their roles across a stop"),
         Stage::Switchover => {
-            members()?.run(&Request::Switchover(run.requested.pod.first().cloned()))?;
+            members()?.run(&MemberRequest::Switchover(
+                run.requested.pod.first().cloned(),
+            ))?;
         }
         Stage::UseConsent => records::consent_used(run),
         Stage::Warn => run.warn(&release.warnings(values, access)?),

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use midships_client_kubernetes::degradation;
-use midships_operations_guards::objects::Object;
-use midships_operations_guards::{Rollout, Snapshot, assume_relabeled};
+use midships_operations_guards::objects::ObjectMetadataAccess;
+use midships_operations_guards::{HelmRollout, ReleaseObjectSnapshot, assume_relabeled};
 use midships_questions_releases::memory_limits::LoweredLimit;
 
 use crate::engine::session::ReleaseSession;
@@ -17,7 +17,7 @@ use crate::run::job::JobRun;
 
 /// The servers' memory limit, if it is below that of the values. Outdated pods are ignored, because
 /// they still have the previous limit.
-fn lowered_limit(rollout: &Rollout, live: &Snapshot) -> Option<LoweredLimit> {
+fn lowered_limit(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Option<LoweredLimit> {
     let outdated: BTreeSet<_> = live.outdated().map(|(_, pod, _)| pod.uid()).collect();
     let current = || live.pods.iter().filter(|pod| !outdated.contains(pod.uid()));
     let limit = LoweredLimit::lowest(&rollout.desired.values, current())?;

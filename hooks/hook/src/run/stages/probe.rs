@@ -6,15 +6,15 @@ use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{EmptyDirVolumeSource, Event, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use midships_client_kubernetes::degradation::RECONCILED;
-use midships_client_kubernetes::{Apply, Error};
+use midships_client_kubernetes::{ApplyMode, Error};
 use midships_engine::step::Problem;
 use midships_operations_guards::checks::admission::is_dry_run_unavailable;
-use midships_operations_guards::checks::replacement::evidence::{self, Evidence};
+use midships_operations_guards::checks::replacement::evidence::{self, ProbeOutcome};
 use midships_operations_guards::checks::replacement::{
-    Replacement, complete, may_preempt, replacements, unchanged, within_limit_range,
+    ReplacementPod, complete, may_preempt, replacements, unchanged, within_limit_range,
 };
-use midships_operations_guards::objects::{Object, reference, spec};
-use midships_operations_guards::{Rollout, Snapshot};
+use midships_operations_guards::objects::{ObjectMetadataAccess, reference, spec};
+use midships_operations_guards::{HelmRollout, ReleaseObjectSnapshot};
 use serde_json::json;
 
 use super::operations;
@@ -81,7 +81,7 @@ pub fn check_start(
     env: &impl Environment,
     InstalledRelease { rollout, live, .. }: &InstalledRelease,
 ) -> Result<(Option<Problem>, Option<Problem>), Failure> {
-    let obstacle = |pods: &[Replacement<'_>]| match run_probes(env, rollout, live, pods) {
+    let obstacle = |pods: &[ReplacementPod<'_>]| match run_probes(env, rollout, live, pods) {
         Err(Failure::Refused(problem)) => Ok(Some(problem)),
         other => other.map(|()| None),
     };
@@ -118,15 +118,19 @@ fn omit_objects(pod: &mut Pod, full_name: &str) {
 }
 
 /// Runs the probes, unless the values turn them off.
-fn check(env: &impl Environment, rollout: &Rollout, live: &Snapshot) -> Result<(), Failure> {
+fn check(
+    env: &impl Environment,
+    rollout: &HelmRollout,
+    live: &ReleaseObjectSnapshot,
+) -> Result<(), Failure> {
     run_probes(env, rollout, live, &new_pods(env, rollout, live)?)
 }
 
 fn new_pods<'a>(
     env: &impl Environment,
-    rollout: &Rollout,
-    live: &'a Snapshot,
-) -> Result<Vec<Replacement<'a>>, Problem> {
+    rollout: &HelmRollout,
+    live: &'a ReleaseObjectSnapshot,
+) -> Result<Vec<ReplacementPod<'a>>, Problem> {
     // Probe the pods of a first install only under Argo CD, which would wait for them indefinitely.
     // Helm ends a first install at its timeout.
     replacements(rollout, live, env.is_offline()).map_err(|error| {
@@ -140,9 +144,9 @@ fn new_pods<'a>(
 
 fn run_probes(
     env: &impl Environment,
-    rollout: &Rollout,
-    live: &Snapshot,
-    replacements: &[Replacement<'_>],
+    rollout: &HelmRollout,
+    live: &ReleaseObjectSnapshot,
+    replacements: &[ReplacementPod<'_>],
 ) -> Result<(), Failure> {
     if replacements.is_empty() {
         return Ok(());
@@ -181,16 +185,16 @@ fn run_probes(
 
 fn conclude(
     env: &impl Environment,
-    Replacement { component, .. }: &Replacement<'_>,
+    ReplacementPod { component, .. }: &ReplacementPod<'_>,
     stage: &str,
-    evidence: Evidence,
+    evidence: ProbeOutcome,
 ) -> Result<(), Problem> {
     match evidence {
-        Evidence::Yes => {}
-        Evidence::Unknown(why) => env.log(&format!(
+        ProbeOutcome::Yes => {}
+        ProbeOutcome::Unknown(why) => env.log(&format!(
             "could not confirm that new {component} pods can be {stage}: {why}"
         )),
-        Evidence::No(finding) => {
+        ProbeOutcome::No(finding) => {
             let why = format!(
                 "they cannot be {stage}{NOT_STOPPED}: {}: {}",
                 finding.reason, finding.message
@@ -208,7 +212,7 @@ fn conclude(
 /// Runs probe pods one at a time, under the only pod name that the Job's Role allows.
 struct ProbePodRunner<'a, E> {
     env: &'a E,
-    live: &'a Snapshot,
+    live: &'a ReleaseObjectSnapshot,
     name: String,
     /// The probe pod's owner, which is this Job, so that Kubernetes also deletes the pod that a
     /// killed run leaves.
@@ -234,9 +238,9 @@ impl<E: Environment> ProbePodRunner<'_, E> {
             pod["metadata"]["ownerReferences"] = json!(self.owners);
         }
         let mode = if dry_run {
-            Apply::DryRun
+            ApplyMode::DryRun
         } else {
-            Apply::Normal
+            ApplyMode::Normal
         };
         match self.env.apply::<Pod>(pod, mode) {
             Err(Error::Refused { message, .. }) => Ok(Err(message)),
@@ -249,9 +253,9 @@ impl<E: Environment> ProbePodRunner<'_, E> {
     fn watch(
         &self,
         pod: &Pod,
-        assess: impl Fn(&Pod, &[Event]) -> Option<Evidence>,
+        assess: impl Fn(&Pod, &[Event]) -> Option<ProbeOutcome>,
         patience: impl Fn(&str) -> u64,
-    ) -> Result<Evidence, Error> {
+    ) -> Result<ProbeOutcome, Error> {
         let (mut pod, mut dry_run) = (pod.clone(), self.create(pod, true)?);
         // The probe requests minimal resources, so adjust them to a `LimitRange`. Try twice,
         // because meeting its minimum can violate its ratio, and the reverse.
@@ -273,16 +277,16 @@ impl<E: Environment> ProbePodRunner<'_, E> {
             rejected => rejected,
         };
         if let Err(message) = created {
-            return Ok(Evidence::Unknown(message));
+            return Ok(ProbeOutcome::Unknown(message));
         }
         let (started, mut failing_since) = (self.env.now(), None);
         let evidence = loop {
             self.env.pause(POLL);
             let Some(pod) = self.env.get::<Pod>(&self.name)? else {
-                break Evidence::Unknown("the probe pod was deleted".to_owned());
+                break ProbeOutcome::Unknown("the probe pod was deleted".to_owned());
             };
             match assess(&pod, &self.env.events(pod.uid())?) {
-                Some(Evidence::No(finding)) => {
+                Some(ProbeOutcome::No(finding)) => {
                     let seconds = patience(&finding.reason);
                     if failing_since.is_none() && seconds > 0 {
                         self.env.log(&format!(
@@ -292,12 +296,14 @@ impl<E: Environment> ProbePodRunner<'_, E> {
                     }
                     let since = *failing_since.get_or_insert(self.env.now());
                     if self.env.elapsed(since).as_secs() >= seconds {
-                        break Evidence::No(finding);
+                        break ProbeOutcome::No(finding);
                     }
                 }
                 Some(evidence) => break evidence,
                 None if self.env.elapsed(started).as_secs() < UNDECIDED_SECONDS => {}
-                None => break Evidence::Unknown(format!("no result after {UNDECIDED_SECONDS} s")),
+                None => {
+                    break ProbeOutcome::Unknown(format!("no result after {UNDECIDED_SECONDS} s"));
+                }
             }
         };
         self.remove()?;
@@ -305,9 +311,9 @@ impl<E: Environment> ProbePodRunner<'_, E> {
     }
 
     /// Creates the complete pod as a dry run.
-    fn admit(&self, new: &Replacement<'_>) -> Result<Evidence, Error> {
+    fn admit(&self, new: &ReplacementPod<'_>) -> Result<ProbeOutcome, Error> {
         let Err(message) = self.create(&complete(&new.template), true)? else {
-            return Ok(Evidence::Yes);
+            return Ok(ProbeOutcome::Yes);
         };
         if let Some(evidence) =
             evidence::admission(new, &message, self.is_early, self.env.is_offline())
@@ -318,13 +324,13 @@ impl<E: Environment> ProbePodRunner<'_, E> {
         // first install no server is at risk, and the admission policy may reject only pods that a
         // Job creates.
         if new.current.is_some() && !is_dry_run_unavailable(&message) {
-            return Ok(Evidence::no("FailedCreate", &message));
+            return Ok(ProbeOutcome::no("FailedCreate", &message));
         }
-        Ok(Evidence::Unknown(message))
+        Ok(ProbeOutcome::Unknown(message))
     }
 
     /// Looks for room on the current node, then on any other, including one that an autoscaler would add.
-    fn schedule(&self, new: &Replacement<'_>) -> Result<Evidence, Error> {
+    fn schedule(&self, new: &ReplacementPod<'_>) -> Result<ProbeOutcome, Error> {
         let assess = |pod: &Pod, events: &[Event]| {
             evidence::scheduling(
                 pod,
@@ -332,10 +338,10 @@ impl<E: Environment> ProbePodRunner<'_, E> {
                 spec(&new.template).priority_class_name.is_some(),
             )
         };
-        let mut evidence = Evidence::Yes;
+        let mut evidence = ProbeOutcome::Yes;
         if let Some(pod) = new.in_place() {
             evidence = self.watch(&pod, assess, |_| 0)?;
-            if !matches!(evidence, Evidence::No(_)) {
+            if !matches!(evidence, ProbeOutcome::No(_)) {
                 return Ok(evidence);
             }
         }
@@ -346,16 +352,16 @@ impl<E: Environment> ProbePodRunner<'_, E> {
     }
 
     /// Pulls the images and, with `mounts`, waits for the Secrets and ConfigMaps.
-    fn start(&self, new: &Replacement<'_>, mounts: bool) -> Result<Evidence, Error> {
+    fn start(&self, new: &ReplacementPod<'_>, mounts: bool) -> Result<ProbeOutcome, Error> {
         // If the new pod has the same spec as a running pod, the Secrets and ConfigMaps that it
         // mounts must already exist, so a stop can check them.
         let is_present = new.current.as_ref().map(spec) == Some(spec(&new.template));
         let mounts = mounts || (self.is_stop && (is_present || !self.is_early));
         let Some(pod) = new.starting(mounts) else {
-            return Ok(Evidence::Yes);
+            return Ok(ProbeOutcome::Yes);
         };
         if self.is_early && new.has_new_pull_secret() {
-            return Ok(Evidence::Unknown(
+            return Ok(ProbeOutcome::Unknown(
                 "the pull Secret may not exist yet".to_owned(),
             ));
         }

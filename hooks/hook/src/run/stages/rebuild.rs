@@ -10,8 +10,8 @@ use midships_client_kubernetes::fields::condition;
 use midships_client_kubernetes::nodes::{self, StrandedPod};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_engine::step::{PlanningOutcome, Problem};
-use midships_operations_guards::objects::Object;
-use midships_operations_members::{MemberStep, Request};
+use midships_operations_guards::objects::ObjectMetadataAccess;
+use midships_operations_members::{MemberRequest, MemberStep};
 
 use super::checks::unfinished;
 use super::members::SwitchoverAndRebuildRunner;
@@ -77,7 +77,7 @@ fn stranded(env: &impl Environment, cluster: &str) -> Result<Vec<StrandedPod>, E
 /// called with the reason for each PVC that has to stay.
 fn dispensable(
     stranded: &[StrandedPod],
-    preview: impl Fn(&Request) -> Result<PlanningOutcome<MemberStep>, Failure>,
+    preview: impl Fn(&MemberRequest) -> Result<PlanningOutcome<MemberStep>, Failure>,
     skip: impl Fn(&str),
 ) -> Result<BTreeMap<String, String>, Failure> {
     let (nodes, mut claims): (BTreeSet<_>, _) = (
@@ -104,7 +104,7 @@ fn dispensable(
         ));
     } else {
         for StrandedPod { pod, claim, .. } in stranded {
-            match preview(&Request::Discard(pod.clone(), claim.clone()))? {
+            match preview(&MemberRequest::Discard(pod.clone(), claim.clone()))? {
                 PlanningOutcome::Refused(problem)
                 | PlanningOutcome::Wait {
                     otherwise: problem, ..
@@ -134,7 +134,7 @@ pub fn discard_requested(
 ) -> Result<(), Failure> {
     let (members, pods) = (SwitchoverAndRebuildRunner::of(run)?, &run.requested.pod);
     note_rebuilt(run, it, &members, pods.clone());
-    members.run(&Request::DiscardAll {
+    members.run(&MemberRequest::DiscardAll {
         claims: pods
             .iter()
             .cloned()
@@ -161,7 +161,7 @@ pub fn discard_stranded(
     let claims = dispensable(&found, |request| members.preview(request), skip)?;
     let pods: Vec<_> = claims.keys().cloned().collect();
     if !pods.is_empty() {
-        members.run(&Request::DiscardAll {
+        members.run(&MemberRequest::DiscardAll {
             claims,
             accepts_loss: false,
         })?;
@@ -190,13 +190,13 @@ pub fn refill(run: &JobRun<'_, impl Environment>, pods: &[String]) -> Result<(),
         operations::operate(run)?;
         return pods
             .iter()
-            .try_for_each(|pod| members.run(&Request::Refill(pod.clone())));
+            .try_for_each(|pod| members.run(&MemberRequest::Refill(pod.clone())));
     }
     let started = env.now();
     for pod in pods {
         for round in 0.. {
             let is_refilled = matches!(
-                members.preview(&Request::Refill(pod.clone()))?,
+                members.preview(&MemberRequest::Refill(pod.clone()))?,
                 PlanningOutcome::Nothing { .. }
             );
             // Run the repairs even if the pod is already refilled, because some of them, such as

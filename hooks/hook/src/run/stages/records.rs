@@ -4,7 +4,7 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use midships_actions::checks::UPGRADE_STARTED;
 use midships_client_kubernetes::{Error, degradation};
 use midships_engine::remedy::Remedy::Reapply;
-use midships_operations_guards::{Snapshot, undrained};
+use midships_operations_guards::{ReleaseObjectSnapshot, undrained};
 use midships_questions_releases::long_stop;
 
 use crate::engine::succession::{JobTrigger, UPGRADE_REFUSED};
@@ -39,7 +39,7 @@ pub fn success(env: &impl Environment, it: &InstalledRelease) -> Result<(), Erro
         return Ok(());
     }
     let live = if undrained(rollout, &it.live).is_empty() {
-        Snapshot::default()
+        ReleaseObjectSnapshot::default()
     } else {
         env.snapshot(&rollout.scope())?
     };

@@ -6,10 +6,10 @@ use k8s_openapi::api::core::v1::Pod;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_engine::remedy::Remedy::{Reapply, Upgrade};
 use midships_engine::step::Problem;
-use midships_model::change::{Change, Effect};
-use midships_model::description::Description;
+use midships_model::change::{ChangeEffect, FieldChange};
+use midships_model::description::ChartDescription;
 use midships_model::fields::quantity::thousandths;
-use midships_model::model::Model;
+use midships_model::model::ChartModel;
 use midships_model::tls_change;
 use midships_questions_releases::long_stop;
 use serde_json::Value;
@@ -45,12 +45,12 @@ const UNCHECKED: [&str; 12] = [
 
 /// Whether a change can be applied without running servers. Changes of pod settings and resources
 /// are allowed, because the current ones may be what prevents a start.
-fn is_safe(change: &Change) -> bool {
+fn is_safe(change: &FieldChange) -> bool {
     let amount = |value: &Value| thousandths(value.as_str()?);
     let lowers_memory =
         change.path.ends_with("limits.memory") && amount(&change.new) < amount(&change.old);
     let mut names = change.path.split('.');
-    change.effect == Effect::Nothing
+    change.effect == ChangeEffect::Nothing
         || names
             .next()
             .is_some_and(|section| UNCHECKED.contains(&section))
@@ -59,15 +59,15 @@ fn is_safe(change: &Change) -> bool {
 
 /// Whether a change could be the fix that lets the pods of a stopped release start again, although
 /// it normally needs running servers.
-fn may_remove_obstacle(change: &Change) -> bool {
+fn may_remove_obstacle(change: &FieldChange) -> bool {
     let fields = ["limits.memory", "image.repository", "image.pullPolicy"];
-    change.effect != Effect::Refused && fields.iter().any(|it| change.path.ends_with(it))
+    change.effect != ChangeEffect::Refused && fields.iter().any(|it| change.path.ends_with(it))
 }
 
 /// Refuses the changes that need running servers, such as those of size, version and password.
-fn check_changes(changes: &[Change], is_stopped_now: bool) -> Result<(), Problem> {
+fn check_changes(changes: &[FieldChange], is_stopped_now: bool) -> Result<(), Problem> {
     let unsafe_changes = || changes.iter().filter(|change| !is_safe(change));
-    if let Some(change) = unsafe_changes().find(|change| change.effect == Effect::Refused) {
+    if let Some(change) = unsafe_changes().find(|change| change.effect == ChangeEffect::Refused) {
         return Err(Problem::new(
             &change.path,
             "this change is not possible, whether the release runs or is stopped",
@@ -91,7 +91,7 @@ fn check_changes(changes: &[Change], is_stopped_now: bool) -> Result<(), Problem
 }
 
 /// Whether these values stop servers whose data is not on a volume.
-fn loses_data(model: &Model, wanted: &Value, description: &Description) -> bool {
+fn loses_data(model: &ChartModel, wanted: &Value, description: &ChartDescription) -> bool {
     let mut unconfirmed = wanted.clone();
     (unconfirmed["stopped"], unconfirmed[CONSENT]) = (true.into(), false.into());
     let findings = model.check(&unconfirmed, None, description);
@@ -102,7 +102,7 @@ fn loses_data(model: &Model, wanted: &Value, description: &Description) -> bool 
 
 /// Refuses a TLS change that is not possible across a stop. This release's servers all start with
 /// the new settings, but those of a linked release do not.
-fn check_tls(change: &Change, it: &InstalledRelease) -> Result<(), Problem> {
+fn check_tls(change: &FieldChange, it: &InstalledRelease) -> Result<(), Problem> {
     let applied = it.rollout.applied.as_ref();
     let old =
         applied.and_then(|applied| Some(applied.rendering.all_values(applied.desired.as_ref()?)));
@@ -126,7 +126,7 @@ pub fn check(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) -> Resul
         others.retain(|change| !may_remove_obstacle(change));
     }
     check_changes(&others, it.was_stopped())?;
-    let tls_change = tls.iter().find(|it| it.effect != Effect::Nothing);
+    let tls_change = tls.iter().find(|it| it.effect != ChangeEffect::Nothing);
     if let Some(change) = tls_change {
         check_tls(change, it)?;
     }

@@ -9,7 +9,7 @@ use midships_client_kubernetes::fields::has_condition;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::Problem;
-use midships_operations_guards::objects::Object;
+use midships_operations_guards::objects::ObjectMetadataAccess;
 use midships_questions_releases::long_stop::{LAST_STOP, LOST_IN_STOP};
 use serde::{Deserialize, Serialize};
 

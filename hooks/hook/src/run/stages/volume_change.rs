@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use midships_client_kubernetes::fields::{data_mount, has_condition};
-use midships_client_kubernetes::{Apply, Error};
+use midships_client_kubernetes::{ApplyMode, Error};
 use midships_engine::step::Problem;
-use midships_operations_guards::Stage;
-use midships_operations_guards::objects::Object;
+use midships_operations_guards::GuardStage;
+use midships_operations_guards::objects::ObjectMetadataAccess;
 use midships_operations_guards::volumes::{VolumeReplacement, moves, new_templates};
-use midships_operations_members::Role;
+use midships_operations_members::ReplicationRole;
 use serde_json::json;
 
 use super::members::SwitchoverAndRebuildRunner;
@@ -110,7 +110,7 @@ pub fn replace(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) -> Res
         members.run(&discard(&volume))?;
         due.retain(|other| *other != volume);
         rebuild::refill(run, &[volume.0])?;
-        guards::run(run, it, Stage::Label)?;
+        guards::run(run, it, GuardStage::Label)?;
         run.require_lease()?;
     }
 }
@@ -125,7 +125,11 @@ fn check_copies(
     let unchecked = || moves.iter().filter(|one| !one.is_marked);
     let pods: Vec<_> = unchecked().map(|one| one.pod.as_str()).collect();
     for group in members.observe(&pods)? {
-        for master in group.members.iter().filter(|it| it.role == Role::Master) {
+        for master in group
+            .members
+            .iter()
+            .filter(|it| it.role == ReplicationRole::Master)
+        {
             members.compare(&master.pod)?;
         }
     }
@@ -228,7 +232,7 @@ fn check_class(
         }
     });
     env.delete::<PersistentVolumeClaim>(name)?;
-    let probe = match env.apply::<PersistentVolumeClaim>(probe, Apply::Normal) {
+    let probe = match env.apply::<PersistentVolumeClaim>(probe, ApplyMode::Normal) {
         Err(Error::Refused { message, .. }) => {
             return Err(unconfirmed(format!("a PVC of it was denied: {message}")));
         }

@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use midships_engine::step::{PlanningOutcome, Problem};
-use midships_operations_members::{Group, Kind, MemberStep, Request, Role};
+use midships_operations_members::{
+    GroupKind, MemberRequest, MemberStep, ReplicationGroup, ReplicationRole,
+};
 
 use crate::output::failure::Failure;
 use crate::output::log::format_problem;
@@ -18,8 +20,8 @@ const POLL: Duration = Duration::from_secs(5);
 pub type PodVolume = (String, String);
 
 /// The request to discard one volume. It never accepts data loss.
-pub fn discard((pod, claim): &PodVolume) -> Request {
-    Request::Discard(pod.clone(), claim.clone())
+pub fn discard((pod, claim): &PodVolume) -> MemberRequest {
+    MemberRequest::Discard(pod.clone(), claim.clone())
 }
 
 /// Returns the problem that keeps a volume from being discarded now, if planning has found one.
@@ -41,10 +43,10 @@ pub fn obstacle(planning: PlanningOutcome<MemberStep>) -> Option<Problem> {
 }
 
 /// The volume to replace next. One that is already being deleted comes first, and masters come last, so each group switches over once.
-pub fn next<'a>(due: &'a [PodVolume], groups: &[Group]) -> Option<&'a PodVolume> {
+pub fn next<'a>(due: &'a [PodVolume], groups: &[ReplicationGroup]) -> Option<&'a PodVolume> {
     due.iter().min_by_key(|(pod, _)| {
         let member = groups.iter().find_map(|group| group.member(pod));
-        member.map(|it| (!it.is_claim_deleted, it.role == Role::Master))
+        member.map(|it| (!it.is_claim_deleted, it.role == ReplicationRole::Master))
     })
 }
 
@@ -53,11 +55,13 @@ pub fn next<'a>(due: &'a [PodVolume], groups: &[Group]) -> Option<&'a PodVolume>
 pub fn await_quorum(
     env: &impl Environment,
     volume: &PodVolume,
-    groups: &[Group],
-    preview: impl Fn(&Request) -> Result<PlanningOutcome<MemberStep>, Failure>,
+    groups: &[ReplicationGroup],
+    preview: impl Fn(&MemberRequest) -> Result<PlanningOutcome<MemberStep>, Failure>,
 ) -> Result<(), Failure> {
     let started = env.now();
-    let votes = |group: &Group| group.kind == Kind::Voters && group.member(&volume.0).is_some();
+    let votes = |group: &ReplicationGroup| {
+        group.kind == GroupKind::Voters && group.member(&volume.0).is_some()
+    };
     while groups.iter().any(votes)
         && let Some(problem) = obstacle(preview(&discard(volume))?)
     {

@@ -8,7 +8,7 @@ use midships_client_kubernetes::Pod;
 use midships_client_kubernetes::inventory::zones::PodZones;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_engine::step::Problem;
-use midships_model::zones::{Quorum, critical_zone};
+use midships_model::zones::{QuorumMembers, critical_zone};
 
 use crate::output::failure::Failure;
 use crate::run::environment::Kubernetes;
@@ -29,7 +29,7 @@ pub fn check(env: &impl Kubernetes, it: &InstalledRelease) -> Result<(), Failure
         format!("{CLUSTER_LABEL}={}", desired.full_name),
     );
     let pods = env.list_with(&selector, |pod: core::Pod| Some(Pod::from(pod)))?;
-    let voters = Quorum::of(&desired.chart)
+    let voters = QuorumMembers::of(&desired.chart)
         .and_then(|quorum| quorum.component.zip(quorum.size(&desired.values)));
     evaluate(&pods, &zones, voters).map_err(|why| {
         Failure::Refused(Problem {

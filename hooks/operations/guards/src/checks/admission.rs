@@ -17,7 +17,6 @@ use crate::snapshot::ReleaseObjectSnapshot;
 
 /// A pod or PVC that a StatefulSet will create after its predecessor is deleted.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct ReplacementObject<K> {
     /// The object to submit in a dry run. It is named `FULLNAME-probe`, because the Job's Role is
     /// limited to that name.
@@ -27,9 +26,6 @@ pub struct ReplacementObject<K> {
     /// The quota usage that deleting the old object releases.
     freed: ResourceAmounts,
 }
-
-/// The former name of [`ReplacementObject`].
-pub use self::ReplacementObject as Successor;
 
 fn owner<'a>(live: &'a ReleaseObjectSnapshot, pod: &str) -> Option<&'a StatefulSet> {
     let (set, ordinal) = pod.rsplit_once('-')?;

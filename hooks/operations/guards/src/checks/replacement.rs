@@ -13,8 +13,6 @@ use k8s_openapi::api::core::v1::{Pod, PodTemplateSpec};
 use serde::Deserialize;
 use serde_json::Value;
 
-/// The former name of [`ReplacementPod`].
-pub use self::pods::ReplacementPod as Replacement;
 pub use self::pods::{ReplacementPod, complete, within_limit_range};
 use crate::objects::{DIGEST, ObjectMetadataAccess, controller, is_ready, pod_of, spec, template};
 use crate::rollout::HelmRollout;
@@ -112,7 +110,6 @@ pub fn replacements<'a>(
 
 /// Returns the pod that the live template would create when a stopped release starts again, for
 /// each component with a ready pod.
-#[doc(hidden)]
 #[must_use]
 pub fn unchanged<'a>(
     rollout: &HelmRollout,

@@ -85,7 +85,6 @@ fn owners(
 /// Whether a Service of the release is protected from deletion during upgrades. A Service that is
 /// reachable from outside the cluster is not, so that it disappears with the values that expose it.
 /// The exception is a Service that was protected before it was exposed.
-#[doc(hidden)]
 #[must_use]
 pub fn is_guarded(service: &Service) -> bool {
     if served_pod(service).is_none() || service.label("midships/shard").is_empty() {

@@ -8,10 +8,10 @@ use midships_engine::runner;
 use midships_engine::simulation::{SharedState, SimulatedWorld, locked};
 use midships_engine::step::{Direction, Memory, Responses, Step, Verdict};
 use midships_operations_guards::objects::{ObjectMetadataAccess, REVISION};
-use midships_operations_guards::rendering::Rendering;
+use midships_operations_guards::rendering::RenderTimeInput;
 use midships_operations_guards::steps::GuardStep;
 use midships_operations_guards::{
-    AppliedRevision, DeclaredStatefulSet, GuardOperation, HelmRollout, Stage, undrained,
+    AppliedRevision, DeclaredStatefulSet, GuardOperation, GuardStage, HelmRollout, undrained,
 };
 use serde_json::{Value, json};
 
@@ -29,7 +29,8 @@ pub fn revision(shards: usize, replicas: usize, rendering: &Value) -> HelmRollou
         "templates": {"server": "new"}, "values": {"hook": {"image": 1}, "persistence": {"storage": {"onScaleIn": "Delete"}}},
     }));
     let rendering =
-        Rendering::read(|key| (key == "rendering.json").then(|| rendering.to_string())).unwrap();
+        RenderTimeInput::read(|key| (key == "rendering.json").then(|| rendering.to_string()))
+            .unwrap();
     HelmRollout::new(
         desired,
         rendering,
@@ -80,7 +81,7 @@ pub fn running(shards: usize, replicas: usize) -> Cluster {
 
 /// Runs a stage through the crash harness, and then once without faults. It must have these steps and delete these objects.
 pub fn run(
-    stage: Stage,
+    stage: GuardStage,
     rollout: &HelmRollout,
     mut start: Cluster,
     steps: &[&str],
@@ -163,7 +164,13 @@ fn no_cleanup_of_hook_objects_collects_a_server_after_a_release_of_0_2_0_is_upgr
         }
         start.live.services[0].metadata.owner_references = Some(vec![foreign]);
         assert_eq!(start.collected(&HOOK_KINDS).len(), 2);
-        let mut end = run(Stage::Protect, &rollout, start, &["members_protected"], &[]);
+        let mut end = run(
+            GuardStage::Protect,
+            &rollout,
+            start,
+            &["members_protected"],
+            &[],
+        );
         assert_eq!(end.collected(&HOOK_KINDS), [""; 0]);
         assert_eq!(end.collected(&["Service"]), [""; 0]);
         assert!(
@@ -179,7 +186,13 @@ fn no_cleanup_of_hook_objects_collects_a_server_after_a_release_of_0_2_0_is_upgr
         );
 
         end.live.owners.clear();
-        let mut end = run(Stage::Protect, &rollout, end, &["members_protected"], &[]);
+        let mut end = run(
+            GuardStage::Protect,
+            &rollout,
+            end,
+            &["members_protected"],
+            &[],
+        );
         assert_eq!(
             end.collected(&["Service", "ConfigMap"]),
             [""; 0],
@@ -211,7 +224,7 @@ fn the_service_of_a_server_stays_until_its_shard_is_drained() {
         service.metadata.name = Some(format!("{}-0-outside", service.name()));
     }
     let mut protected = run(
-        Stage::Protect,
+        GuardStage::Protect,
         &named(2, true),
         start,
         &["members_protected"],
@@ -221,12 +234,12 @@ fn the_service_of_a_server_stays_until_its_shard_is_drained() {
 
     // An apply without hooks has removed the second shard from the values.
     let smaller = named(1, true);
-    let finish = GuardOperation::new(Stage::Finish, &smaller, &protected.live, "run");
+    let finish = GuardOperation::new(GuardStage::Finish, &smaller, &protected.live, "run");
     assert_eq!(finish.steps(&protected.live).len(), 0);
     protected.live.sets.pop();
     protected.precious = protected.uids();
     run(
-        Stage::Finish,
+        GuardStage::Finish,
         &smaller,
         protected,
         &["services_deleted"],
@@ -239,7 +252,13 @@ fn argo_cd_and_the_users_own_policy_get_no_owner() {
     let rollout = revision(2, 1, &json!({}));
     let mut start = running(2, 1);
     annotate(&mut start, "StatefulSet/r-1", KEEP, "keep");
-    let mut taken_over = run(Stage::Protect, &rollout, start, &["members_protected"], &[]);
+    let mut taken_over = run(
+        GuardStage::Protect,
+        &rollout,
+        start,
+        &["members_protected"],
+        &[],
+    );
     annotate(
         &mut taken_over,
         "StatefulSet/r-0",
@@ -253,7 +272,7 @@ fn argo_cd_and_the_users_own_policy_get_no_owner() {
         "Delete=false",
     );
     let end = run(
-        Stage::Protect,
+        GuardStage::Protect,
         &rollout,
         taken_over,
         &["members_protected"],
@@ -273,7 +292,7 @@ fn argo_cd_and_the_users_own_policy_get_no_owner() {
             .all(|set| set.metadata.owner_references.iter().flatten().count() == 0)
     );
     let end = run(
-        Stage::Finish,
+        GuardStage::Finish,
         &before(revision(0, 1, &json!({}))),
         end,
         &["protection_lifted"],
@@ -288,7 +307,7 @@ fn argo_cd_and_the_users_own_policy_get_no_owner() {
 #[test]
 fn a_scale_in_deletes_only_what_was_drained() {
     let mut start = run(
-        Stage::Protect,
+        GuardStage::Protect,
         &revision(2, 3, &json!({})),
         running(2, 3),
         &["members_protected"],
@@ -306,7 +325,7 @@ fn a_scale_in_deletes_only_what_was_drained() {
     let rollout = revision(1, 1, &json!({}));
     assert_eq!(undrained(&rollout, &start.live), ["r-1"]);
     let mut drained = run(
-        Stage::Finish,
+        GuardStage::Finish,
         &before(rollout.clone()),
         start,
         &["drained_claims_marked", "protection_lifted"],
@@ -330,7 +349,7 @@ fn a_scale_in_deletes_only_what_was_drained() {
             .collect::<Vec<_>>(),
         ["keep", ""]
     );
-    let guard = GuardOperation::new(Stage::Finish, &rollout, &drained.live, "run");
+    let guard = GuardOperation::new(GuardStage::Finish, &rollout, &drained.live, "run");
     assert_eq!(
         guard.steps(&drained.live).len(),
         0,
@@ -343,7 +362,7 @@ fn a_scale_in_deletes_only_what_was_drained() {
     drained.live.sets[0].spec.as_mut().unwrap().replicas = Some(1);
     drained.live.jobs.push(object("r-restore", json!({})));
     assert_eq!(
-        GuardOperation::new(Stage::Protect, &rollout, &drained.live, "run")
+        GuardOperation::new(GuardStage::Protect, &rollout, &drained.live, "run")
             .steps(&drained.live)
             .len(),
         0
@@ -357,7 +376,7 @@ fn a_scale_in_deletes_only_what_was_drained() {
     let mut retaining = rollout.clone();
     retaining.desired.values["persistence"]["storage"]["onScaleIn"] = json!("Retain");
     run(
-        Stage::Finish,
+        GuardStage::Finish,
         &retaining,
         drained.clone(),
         &["services_deleted", "jobs_deleted"],
@@ -369,7 +388,7 @@ fn a_scale_in_deletes_only_what_was_drained() {
         "Service/r-1",
     ];
     run(
-        Stage::Finish,
+        GuardStage::Finish,
         &rollout,
         drained,
         &["drained_claims_deleted", "services_deleted", "jobs_deleted"],
@@ -398,7 +417,7 @@ fn a_first_install_deletes_only_blank_claims() {
     start.precious = start.uids();
     let rollout = before(revision(1, 3, &json!({})));
     let steps =
-        GuardOperation::new(Stage::Install, &rollout, &start.live, "run").steps(&start.live);
+        GuardOperation::new(GuardStage::Install, &rollout, &start.live, "run").steps(&start.live);
     let (mut bound, mut installed) = (start.clone(), start.clone());
     bound.live.claims[0].spec.as_mut().unwrap().volume_name = Some("late".to_owned());
     installed.live.sets = running(1, 3).live.sets;
@@ -407,7 +426,7 @@ fn a_first_install_deletes_only_blank_claims() {
         [true, false, false]
     );
     let end = run(
-        Stage::Install,
+        GuardStage::Install,
         &rollout,
         start,
         &["blank_claims_deleted"],
@@ -429,7 +448,7 @@ fn a_new_hook_image_relabels_only_ready_pods() {
     start.live.sets[0].status.as_mut().unwrap().update_revision = Some("two".to_owned());
     start.live.pods[1].status = None;
     let end = run(
-        Stage::Prepare,
+        GuardStage::Prepare,
         &revision(1, 2, &json!({"keepsPods": true})),
         start,
         &["pods_relabeled"],
@@ -457,21 +476,21 @@ fn a_chart_update_keeps_the_only_copy_and_recreates_a_claim_template() {
     changed.desired.values["persistence"]["storage"]["size"] = json!("2Gi");
     let start = running(1, 1);
     assert_eq!(
-        GuardOperation::new(Stage::Prepare, &changed, &start.live, "run")
+        GuardOperation::new(GuardStage::Prepare, &changed, &start.live, "run")
             .steps(&start.live)
             .len(),
         0,
         "new values may restart it"
     );
     let marked = run(
-        Stage::Prepare,
+        GuardStage::Prepare,
         &before(rollout.clone()),
         start,
         &["restarts_skipped"],
         &[],
     );
     let orphaned = run(
-        Stage::Finish,
+        GuardStage::Finish,
         &before(rollout.clone()),
         marked.clone(),
         &["stateful_sets_orphaned"],
@@ -486,7 +505,13 @@ fn a_chart_update_keeps_the_only_copy_and_recreates_a_claim_template() {
         .as_mut()
         .unwrap()
         .update_revision = Some("two".to_owned());
-    let end = run(Stage::Prepare, &rollout, applied, &["pods_relabeled"], &[]);
+    let end = run(
+        GuardStage::Prepare,
+        &rollout,
+        applied,
+        &["pods_relabeled"],
+        &[],
+    );
     assert_eq!(end.live.pods[0].label(REVISION), "two");
 }
 
@@ -501,13 +526,25 @@ fn pods_of_an_older_chart_keep_running_when_its_update_is_reverted() {
             json!({"containers": [{"name": "server", "startupProbe": {"periodSeconds": 5}}]}),
         ));
     }
-    let mut reverted = run(Stage::Prepare, &update, start, &["pods_relabeled"], &[]);
+    let mut reverted = run(
+        GuardStage::Prepare,
+        &update,
+        start,
+        &["pods_relabeled"],
+        &[],
+    );
 
     // The update has labeled the pods with its revision, and the StatefulSet is back at the old one.
     for pod in &mut reverted.live.pods {
         pod.metadata.labels = parse(json!({REVISION: "two"}));
     }
-    let end = run(Stage::Prepare, &old, reverted, &["pods_relabeled"], &[]);
+    let end = run(
+        GuardStage::Prepare,
+        &old,
+        reverted,
+        &["pods_relabeled"],
+        &[],
+    );
     assert_eq!(end.live.outdated().count(), 0);
 }
 
@@ -524,7 +561,7 @@ fn a_pod_that_only_grows_is_resized_or_else_left_to_the_rolling_restart() {
         for pod in &mut start.live.pods {
             pod.spec = parse(spec("1Gi"));
         }
-        let end = run(Stage::Resize, &rollout, start, &["pods_resized"], &[]);
+        let end = run(GuardStage::Resize, &rollout, start, &["pods_resized"], &[]);
         assert!(end.live.pods.iter().all(|pod| pod.label(REVISION) == label));
     }
 }

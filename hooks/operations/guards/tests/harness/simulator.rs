@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use midships_engine::simulation::Simulation;
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::CommandFault;
 use midships_operations_guards::objects::{ObjectMetadataAccess, REVISION};
-use midships_operations_guards::steps::{Command, Kind, RESIZE_REFUSED};
-use midships_operations_guards::{ReleaseObjectSnapshot, Scope};
+use midships_operations_guards::steps::{Command, ObjectKind, RESIZE_REFUSED};
+use midships_operations_guards::{ReleaseObjectSnapshot, SnapshotQuery};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
@@ -44,25 +44,33 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    fn all(&mut self) -> Vec<(Kind, &mut ObjectMeta)> {
+    fn all(&mut self) -> Vec<(ObjectKind, &mut ObjectMeta)> {
         let live = &mut self.live;
         let sets = live
             .sets
             .iter_mut()
-            .map(|it| (Kind::StatefulSet, &mut it.metadata));
-        sets.chain(live.pods.iter_mut().map(|it| (Kind::Pod, &mut it.metadata)))
-            .chain(
-                live.claims
-                    .iter_mut()
-                    .map(|it| (Kind::Claim, &mut it.metadata)),
-            )
-            .chain(
-                live.services
-                    .iter_mut()
-                    .map(|it| (Kind::Service, &mut it.metadata)),
-            )
-            .chain(live.jobs.iter_mut().map(|it| (Kind::Job, &mut it.metadata)))
-            .collect()
+            .map(|it| (ObjectKind::StatefulSet, &mut it.metadata));
+        sets.chain(
+            live.pods
+                .iter_mut()
+                .map(|it| (ObjectKind::Pod, &mut it.metadata)),
+        )
+        .chain(
+            live.claims
+                .iter_mut()
+                .map(|it| (ObjectKind::Claim, &mut it.metadata)),
+        )
+        .chain(
+            live.services
+                .iter_mut()
+                .map(|it| (ObjectKind::Service, &mut it.metadata)),
+        )
+        .chain(
+            live.jobs
+                .iter_mut()
+                .map(|it| (ObjectKind::Job, &mut it.metadata)),
+        )
+        .collect()
     }
 
     pub fn metadata(&mut self, uid: &str) -> Option<&mut ObjectMeta> {
@@ -114,11 +122,15 @@ impl Cluster {
 }
 
 impl Simulation for Cluster {
-    type Query = Scope;
+    type Query = SnapshotQuery;
     type Answer = Arc<ReleaseObjectSnapshot>;
     type Command = Command;
 
-    fn ask(&mut self, _: Moment, _: &Scope) -> Result<Arc<ReleaseObjectSnapshot>, Unanswered> {
+    fn ask(
+        &mut self,
+        _: Moment,
+        _: &SnapshotQuery,
+    ) -> Result<Arc<ReleaseObjectSnapshot>, RequestFailure> {
         Ok(Arc::new(self.live.clone()))
     }
 
@@ -129,7 +141,7 @@ impl Simulation for Cluster {
                 if self.metadata(&claim.uid).is_some_and(|metadata| {
                     metadata.resource_version.as_ref() != Some(&claim.version)
                 }) {
-                    return Err(CommandFault::Declined(Unanswered {
+                    return Err(CommandFault::Declined(RequestFailure {
                         object: claim.name.clone(),
                         why: "modified".to_owned(),
                     }));

@@ -2,7 +2,7 @@
 
 use midships_operations_guards::objects::ObjectMetadataAccess;
 use midships_operations_guards::volumes::{moves, new_templates};
-use midships_operations_guards::{GuardOperation, HelmRollout, Stage};
+use midships_operations_guards::{GuardOperation, GuardStage, HelmRollout};
 use serde_json::{Value, json};
 
 use crate::cases::{before, revision, run, running};
@@ -115,7 +115,7 @@ fn a_pvc_is_replaced_only_with_the_field_after_its_mark_and_from_the_new_templat
         );
         if is_due {
             let mut marked = run(
-                Stage::Prepare,
+                GuardStage::Prepare,
                 &rollout,
                 start,
                 &["replaced_claims_marked"],
@@ -127,7 +127,7 @@ fn a_pvc_is_replaced_only_with_the_field_after_its_mark_and_from_the_new_templat
             );
             let steps = ["stateful_sets_orphaned"];
             run(
-                Stage::Finish,
+                GuardStage::Finish,
                 &rollout,
                 marked.clone(),
                 &steps,
@@ -145,7 +145,7 @@ fn a_rollback_midway_keeps_every_bound_pvc_and_deletes_one_that_was_never_provis
     let start = cluster(("a", 1), [("a", 1); 2]);
     let forward = before(allowed(("b", 1)));
     let mut midway = run(
-        Stage::Prepare,
+        GuardStage::Prepare,
         &forward,
         start,
         &["replaced_claims_marked"],
@@ -157,7 +157,7 @@ fn a_rollback_midway_keeps_every_bound_pvc_and_deletes_one_that_was_never_provis
     let mut back = before(allowed(("a", 1)));
     back.is_rollback = true;
     let unmarked = run(
-        Stage::Prepare,
+        GuardStage::Prepare,
         &back,
         midway,
         &["replaced_claims_marked"],
@@ -165,7 +165,7 @@ fn a_rollback_midway_keeps_every_bound_pvc_and_deletes_one_that_was_never_provis
     );
     let steps = ["stateful_sets_orphaned", "unprovisioned_claims_deleted"];
     run(
-        Stage::Finish,
+        GuardStage::Finish,
         &back,
         unmarked,
         &steps,
@@ -180,7 +180,7 @@ fn only_the_declared_metadata_of_a_pvc_is_set_and_removed() {
     let metadata =
         json!({"labels": {"backup": ""}, "annotations": {"a/b": "c", "midships/drained": "true"}});
     let labeled = run(
-        Stage::Label,
+        GuardStage::Label,
         &values(("a", 1), &metadata),
         start,
         &["claims_labeled"],
@@ -198,12 +198,12 @@ fn only_the_declared_metadata_of_a_pvc_is_set_and_removed() {
 
     let without = values(("a", 1), &json!({}));
     assert!(
-        GuardOperation::new(Stage::Label, &without, &labeled.live, "run")
+        GuardOperation::new(GuardStage::Label, &without, &labeled.live, "run")
             .steps(&labeled.live)
             .is_empty()
     );
     let cleared = run(
-        Stage::Label,
+        GuardStage::Label,
         &before(without),
         labeled,
         &["claims_labeled"],

@@ -6,15 +6,15 @@ use midships_engine::harness::{Scenario, exercise_sampled};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_engine::simulation::{SharedState, SimulatedWorld, locked};
-use midships_operations_members::{Kind, MemberOperation, ReplicationRole, Request};
+use midships_operations_members::{GroupKind, MemberOperation, MemberRequest, ReplicationRole};
 
 use crate::simulator::Servers;
 
-fn operation(request: &Request, start: &Servers) -> MemberOperation {
+fn operation(request: &MemberRequest, start: &Servers) -> MemberOperation {
     MemberOperation::new(request.clone(), vec![start.group.clone()], "job")
 }
 
-pub fn once(request: &Request, start: Servers) -> (Outcome, Servers) {
+pub fn once(request: &MemberRequest, start: Servers) -> (Outcome, Servers) {
     let (operation, ground) = (
         operation(request, &start),
         Arc::new(Mutex::new(SharedState::new(start))),
@@ -24,16 +24,18 @@ pub fn once(request: &Request, start: Servers) -> (Outcome, Servers) {
 }
 
 /// Runs a request through the harness, which also checks that repeating it changes nothing, and then once without faults.
-fn exercise(request: &Request, start: Servers) -> Servers {
+fn exercise(request: &MemberRequest, start: Servers) -> Servers {
     let (name, operation) = (
         format!("{request:?} of {:?}", start.group.kind),
         operation(request, &start),
     );
     let steps: &[&str] = match (request, start.group.kind) {
-        (Request::Stop, _) => &["writes_stopped"],
-        (Request::Reopen, _) => &["masters_reopened"],
-        (Request::Switchover(_), _) => &["master_switched"],
-        (_, Kind::Coordinated | Kind::Elected) => &["master_switched", "volume_discarded"],
+        (MemberRequest::Stop, _) => &["writes_stopped"],
+        (MemberRequest::Reopen, _) => &["masters_reopened"],
+        (MemberRequest::Switchover(_), _) => &["master_switched"],
+        (_, GroupKind::Coordinated | GroupKind::Elected) => {
+            &["master_switched", "volume_discarded"]
+        }
         _ => &["volume_discarded"],
     };
     let scenario = Scenario {
@@ -53,15 +55,19 @@ fn exercise(request: &Request, start: Servers) -> Servers {
     end
 }
 
-pub fn discard(pod: &str) -> Request {
-    Request::Discard(pod.to_owned(), "old".to_owned())
+pub fn discard(pod: &str) -> MemberRequest {
+    MemberRequest::Discard(pod.to_owned(), "old".to_owned())
 }
 
 #[test]
 fn a_switchover_loses_no_write_and_leaves_no_setting_behind() {
-    for kind in [Kind::Coordinated, Kind::Monitored, Kind::Elected] {
+    for kind in [
+        GroupKind::Coordinated,
+        GroupKind::Monitored,
+        GroupKind::Elected,
+    ] {
         let mut end = exercise(
-            &Request::Switchover(Some("b".to_owned())),
+            &MemberRequest::Switchover(Some("b".to_owned())),
             Servers::new(kind, 3),
         );
         assert_eq!(end.member("b").role, ReplicationRole::Master);
@@ -72,7 +78,7 @@ fn a_switchover_loses_no_write_and_leaves_no_setting_behind() {
                 .all(|member| !member.is_preferred && member.fenced_until.is_none())
         );
         assert_eq!(
-            once(&Request::Switchover(None), Servers::new(kind, 2))
+            once(&MemberRequest::Switchover(None), Servers::new(kind, 2))
                 .1
                 .member("b")
                 .role,
@@ -83,7 +89,7 @@ fn a_switchover_loses_no_write_and_leaves_no_setting_behind() {
 
 #[test]
 fn before_a_stop_every_electable_replica_has_all_writes() {
-    let mut end = exercise(&Request::Stop, Servers::new(Kind::Elected, 3));
+    let mut end = exercise(&MemberRequest::Stop, Servers::new(GroupKind::Elected, 3));
     assert!(end.member("a").fenced_until.is_some());
     assert!(
         end.group
@@ -92,11 +98,11 @@ fn before_a_stop_every_electable_replica_has_all_writes() {
             .all(|member| member.offset == end.group.members[0].offset)
     );
     assert_eq!(
-        once(&Request::Stop, Servers::new(Kind::Monitored, 3)).0,
+        once(&MemberRequest::Stop, Servers::new(GroupKind::Monitored, 3)).0,
         Outcome::Done { changed: false }
     );
     assert!(
-        exercise(&Request::Reopen, end)
+        exercise(&MemberRequest::Reopen, end)
             .member("a")
             .fenced_until
             .is_none()
@@ -106,14 +112,14 @@ fn before_a_stop_every_electable_replica_has_all_writes() {
 #[test]
 fn a_rebuild_replaces_one_volume_and_loses_no_write() {
     for (kind, size, pod) in [
-        (Kind::Coordinated, 2, "a"),
-        (Kind::Monitored, 2, "b"),
-        (Kind::Elected, 2, "a"),
-        (Kind::Fixed, 2, "a"),
-        (Kind::Voters, 3, "c"),
+        (GroupKind::Coordinated, 2, "a"),
+        (GroupKind::Monitored, 2, "b"),
+        (GroupKind::Elected, 2, "a"),
+        (GroupKind::Fixed, 2, "a"),
+        (GroupKind::Voters, 3, "c"),
     ] {
         let end = exercise(&discard(pod), Servers::new(kind, size));
-        let (outcome, end) = once(&Request::Refill(pod.to_owned()), end);
+        let (outcome, end) = once(&MemberRequest::Refill(pod.to_owned()), end);
         assert!(matches!(outcome, Outcome::Done { .. }), "{outcome}");
         for member in &end.group.members {
             assert!(member.is_ready);
@@ -133,52 +139,58 @@ fn a_request_that_would_lose_data_or_a_quorum_is_refused() {
         servers
     };
     for (request, start, expected) in [
-        (discard("a"), Servers::new(Kind::Fixed, 1), "the only copy"),
         (
             discard("a"),
-            Servers::new(Kind::Voters, 2),
+            Servers::new(GroupKind::Fixed, 1),
+            "the only copy",
+        ),
+        (
+            discard("a"),
+            Servers::new(GroupKind::Voters, 2),
             "lose their quorum",
         ),
         (
             discard("a"),
-            with(Kind::Voters, 3, "b", |it| it.is_ready = false),
+            with(GroupKind::Voters, 3, "b", |it| it.is_ready = false),
             "lose their quorum",
         ),
         (
             discard("a"),
-            with(Kind::Voters, 3, "a", |it| {
+            with(GroupKind::Voters, 3, "a", |it| {
                 it.sole_copies = vec!["orders".to_owned()];
             }),
             "such as orders",
         ),
         (
             discard("a"),
-            with(Kind::Peers, 2, "b", |it| it.is_ready = false),
+            with(GroupKind::Peers, 2, "b", |it| it.is_ready = false),
             "no other",
         ),
         (
             discard("a"),
-            with(Kind::Coordinated, 2, "b", |it| it.is_ready = false),
+            with(GroupKind::Coordinated, 2, "b", |it| it.is_ready = false),
             "no ready replica",
         ),
         (
             discard("b"),
-            with(Kind::Fixed, 2, "a", |it| it.role = ReplicationRole::Unknown),
+            with(GroupKind::Fixed, 2, "a", |it| {
+                it.role = ReplicationRole::Unknown
+            }),
             "may hold the newest data",
         ),
         (
             discard("b"),
-            with(Kind::Monitored, 2, "a", |it| it.is_ready = false),
+            with(GroupKind::Monitored, 2, "a", |it| it.is_ready = false),
             "may hold the only copy",
         ),
         (
-            Request::Switchover(Some("b".to_owned())),
-            with(Kind::Elected, 3, "b", |it| it.is_ready = false),
+            MemberRequest::Switchover(Some("b".to_owned())),
+            with(GroupKind::Elected, 3, "b", |it| it.is_ready = false),
             "not a ready replica",
         ),
         (
-            Request::Switchover(None),
-            Servers::new(Kind::Fixed, 2),
+            MemberRequest::Switchover(None),
+            Servers::new(GroupKind::Fixed, 2),
             "can switch over",
         ),
     ] {
@@ -199,9 +211,9 @@ fn a_request_that_would_lose_data_or_a_quorum_is_refused() {
 #[test]
 fn a_master_hands_over_only_after_its_replicas_have_its_metadata() {
     for (kind, size, pod) in [
-        (Kind::Elected, 2, "b"),
-        (Kind::Fixed, 3, "b"),
-        (Kind::Fixed, 3, "c"),
+        (GroupKind::Elected, 2, "b"),
+        (GroupKind::Fixed, 3, "b"),
+        (GroupKind::Fixed, 3, "c"),
     ] {
         let mut start = Servers::new(kind, size);
         let replica = start.member(pod);

@@ -7,7 +7,7 @@ use midships_engine::runner;
 use midships_engine::simulation::{SharedState, SimulatedWorld};
 use midships_engine::step::{PlanningOutcome, Problem};
 use midships_operations_members::{
-    GroupMember, Kind, LogComparison, MemberOperation, ReplicationRole, Request,
+    GroupKind, GroupMember, LogComparison, MemberOperation, MemberRequest, ReplicationRole,
 };
 
 use crate::cases::{discard, once};
@@ -28,19 +28,19 @@ fn ahead(member: &mut GroupMember) {
     (member.role, member.offset) = (ReplicationRole::Replica { is_in_sync: false }, Some(1000));
 }
 
-fn request(pods: &[&str], accepts_loss: bool) -> Request {
+fn request(pods: &[&str], accepts_loss: bool) -> MemberRequest {
     let claims = pods
         .iter()
         .map(|pod| ((*pod).to_owned(), "old".to_owned()))
         .collect();
-    Request::DiscardAll {
+    MemberRequest::DiscardAll {
         claims,
         accepts_loss,
     }
 }
 
 /// The refusal of a request, from one observation.
-fn refusal(request: Request, start: Servers, open_plan: Option<Problem>) -> Option<Problem> {
+fn refusal(request: MemberRequest, start: Servers, open_plan: Option<Problem>) -> Option<Problem> {
     let operation =
         MemberOperation::new(request, vec![start.group.clone()], "job").during(open_plan);
     let ground = Arc::new(Mutex::new(SharedState::new(start)));
@@ -54,7 +54,7 @@ fn refusal(request: Request, start: Servers, open_plan: Option<Problem>) -> Opti
     }
 }
 
-fn servers(kind: Kind, size: usize, change: Change) -> Servers {
+fn servers(kind: GroupKind, size: usize, change: Change) -> Servers {
     let mut servers = Servers::new(kind, size);
     change(&mut servers);
     servers
@@ -62,42 +62,57 @@ fn servers(kind: Kind, size: usize, change: Change) -> Servers {
 
 #[test]
 fn data_that_no_other_member_provably_holds_is_discarded_only_with_consent() {
-    let cases: [(Kind, &str, Change, &str); 12] = [
-        (Kind::Fixed, "b", |it| ahead(it.member("b")), "bytes ahead"),
+    let cases: [(GroupKind, &str, Change, &str); 12] = [
         (
-            Kind::Monitored,
+            GroupKind::Fixed,
             "b",
             |it| ahead(it.member("b")),
             "bytes ahead",
         ),
-        (Kind::Peers, "b", |it| ahead(it.member("b")), "bytes ahead"),
         (
-            Kind::Fixed,
+            GroupKind::Monitored,
+            "b",
+            |it| ahead(it.member("b")),
+            "bytes ahead",
+        ),
+        (
+            GroupKind::Peers,
+            "b",
+            |it| ahead(it.member("b")),
+            "bytes ahead",
+        ),
+        (
+            GroupKind::Fixed,
             "b",
             |it| it.member("b").lineage = LogComparison::Diverged,
             "diverged",
         ),
         (
-            Kind::Coordinated,
+            GroupKind::Coordinated,
             "b",
             |it| it.member("b").lineage = LogComparison::Unknown,
             "nothing proves",
         ),
         (
-            Kind::Fixed,
+            GroupKind::Fixed,
             "a",
             |it| it.member("b").log_start = 1,
             "older data",
         ),
-        (Kind::Fixed, "a", |it| down(it.member("a")), "newest data"),
         (
-            Kind::Coordinated,
+            GroupKind::Fixed,
             "a",
             |it| down(it.member("a")),
             "newest data",
         ),
         (
-            Kind::Fixed,
+            GroupKind::Coordinated,
+            "a",
+            |it| down(it.member("a")),
+            "newest data",
+        ),
+        (
+            GroupKind::Fixed,
             "b",
             |it| {
                 down(it.member("b"));
@@ -106,7 +121,7 @@ fn data_that_no_other_member_provably_holds_is_discarded_only_with_consent() {
             "has restarted",
         ),
         (
-            Kind::Coordinated,
+            GroupKind::Coordinated,
             "b",
             |it| {
                 down(it.member("b"));
@@ -115,13 +130,13 @@ fn data_that_no_other_member_provably_holds_is_discarded_only_with_consent() {
             "has restarted",
         ),
         (
-            Kind::Elected,
+            GroupKind::Elected,
             "b",
             |it| it.member("b").lineage = LogComparison::default(),
             "nothing proves",
         ),
         (
-            Kind::Fixed,
+            GroupKind::Fixed,
             "a",
             |it| {
                 down(it.member("a"));
@@ -146,52 +161,52 @@ fn data_that_no_other_member_provably_holds_is_discarded_only_with_consent() {
 
 #[test]
 fn consent_does_not_override_what_waiting_or_another_rebuild_would_solve() {
-    let cases: [(Kind, usize, &str, Change, &str); 8] = [
-        (Kind::Fixed, 1, "a", |_| {}, "only copy"),
+    let cases: [(GroupKind, usize, &str, Change, &str); 8] = [
+        (GroupKind::Fixed, 1, "a", |_| {}, "only copy"),
         (
-            Kind::Fixed,
+            GroupKind::Fixed,
             2,
             "a",
             |it| it.member("b").lineage = LogComparison::Diverged,
             "diverged",
         ),
         (
-            Kind::Fixed,
+            GroupKind::Fixed,
             3,
             "a",
             |it| down(it.member("c")),
             "does not respond",
         ),
         (
-            Kind::Fixed,
+            GroupKind::Fixed,
             2,
             "a",
             |it| it.group.members.iter_mut().for_each(down),
             "newest data",
         ),
         (
-            Kind::Elected,
+            GroupKind::Elected,
             2,
             "a",
             |it| it.member("b").is_claim_deleted = true,
             "is being deleted",
         ),
         (
-            Kind::Monitored,
+            GroupKind::Monitored,
             2,
             "b",
             |it| it.member("a").is_claim_deleted = true,
             "only copy",
         ),
         (
-            Kind::Monitored,
+            GroupKind::Monitored,
             2,
             "b",
             |it| it.member("b").unreachable_node = Some("node".to_owned()),
             "unreachable",
         ),
         (
-            Kind::Monitored,
+            GroupKind::Monitored,
             3,
             "a",
             |it| it.member("a").eviction_refusal = Some("budget".to_owned()),
@@ -212,24 +227,24 @@ fn consent_does_not_override_what_waiting_or_another_rebuild_would_solve() {
 fn members_that_are_down_are_rebuilt_together_and_also_under_an_open_plan() {
     let plan = || Some(Problem::new("operation", "it is unfinished", "wait"));
     let lost = || {
-        servers(Kind::Fixed, 3, |it| {
+        servers(GroupKind::Fixed, 3, |it| {
             it.group.members[1..].iter_mut().for_each(down);
         })
     };
     assert_eq!(refusal(request(&["b", "c"], false), lost(), plan()), None);
     assert_eq!(
-        refusal(discard("b"), Servers::new(Kind::Fixed, 3), plan()),
+        refusal(discard("b"), Servers::new(GroupKind::Fixed, 3), plan()),
         plan()
     );
     assert!(
         refusal(
             request(&["b", "c"], false),
-            Servers::new(Kind::Fixed, 3),
+            Servers::new(GroupKind::Fixed, 3),
             None
         )
         .is_some()
     );
-    let mirrored = servers(Kind::Fixed, 2, |it| {
+    let mirrored = servers(GroupKind::Fixed, 2, |it| {
         down(it.member("a"));
         it.member("a").is_mirrored = true;
     });
@@ -243,7 +258,7 @@ fn a_failure_after_planning_keeps_the_volume_and_reopens_the_master() {
         |it| it.member("b").lineage = LogComparison::Diverged,
     ];
     for failure in failures {
-        let mut start = Servers::new(Kind::Fixed, 2);
+        let mut start = Servers::new(GroupKind::Fixed, 2);
         start.after_planning = Some(failure);
         let (outcome, mut end) = once(&discard("a"), start);
         assert!(!matches!(outcome, Outcome::Done { .. }), "{outcome}");
@@ -266,7 +281,7 @@ fn return_on_old_volume(servers: &mut Servers) {
 
 #[test]
 fn a_replica_that_returns_on_its_old_pvc_is_evicted_again() {
-    let mut start = Servers::new(Kind::Monitored, 2);
+    let mut start = Servers::new(GroupKind::Monitored, 2);
     start.after_deletion = Some(return_on_old_volume);
     let (outcome, mut end) = once(&discard("b"), start);
     assert_eq!(outcome, Outcome::Done { changed: true });
@@ -275,7 +290,7 @@ fn a_replica_that_returns_on_its_old_pvc_is_evicted_again() {
 
 #[test]
 fn a_replica_that_outlives_the_deletion_of_its_pvc_is_never_promoted() {
-    let mut start = Servers::new(Kind::Monitored, 2);
+    let mut start = Servers::new(GroupKind::Monitored, 2);
     start.after_deletion = Some(|it| {
         return_on_old_volume(it);
         it.member("b").eviction_refusal = Some("budget".to_owned());
@@ -283,17 +298,17 @@ fn a_replica_that_outlives_the_deletion_of_its_pvc_is_never_promoted() {
     let (_, mut end) = once(&discard("b"), start);
     assert!(end.member("b").is_claim_deleted && end.member("b").is_excluded);
     for to in [None, Some("b".to_owned())] {
-        assert!(refusal(Request::Switchover(to), end.clone(), None).is_some());
+        assert!(refusal(MemberRequest::Switchover(to), end.clone(), None).is_some());
     }
 }
 
 #[test]
 fn a_replica_that_a_failover_could_choose_is_evicted_before_its_pvc_is_deleted() {
     for kind in [
-        Kind::Coordinated,
-        Kind::Monitored,
-        Kind::Elected,
-        Kind::Fixed,
+        GroupKind::Coordinated,
+        GroupKind::Monitored,
+        GroupKind::Elected,
+        GroupKind::Fixed,
     ] {
         let states: [Change; 2] = [|_| {}, |it| down(it.member("b"))];
         for state in states {
@@ -310,7 +325,12 @@ fn a_replica_that_a_failover_could_choose_is_evicted_before_its_pvc_is_deleted()
 
 #[test]
 fn when_every_pvc_is_being_deleted_a_replica_or_a_voter_can_still_be_rebuilt() {
-    for kind in [Kind::Monitored, Kind::Fixed, Kind::Voters, Kind::Peers] {
+    for kind in [
+        GroupKind::Monitored,
+        GroupKind::Fixed,
+        GroupKind::Voters,
+        GroupKind::Peers,
+    ] {
         let start = servers(kind, 3, |it| {
             it.group
                 .members
@@ -323,7 +343,11 @@ fn when_every_pvc_is_being_deleted_a_replica_or_a_voter_can_still_be_rebuilt() {
 
 #[test]
 fn a_replica_with_an_unknown_down_time_needs_evidence_from_after_the_restart_of_its_master() {
-    for kind in [Kind::Coordinated, Kind::Monitored, Kind::Elected] {
+    for kind in [
+        GroupKind::Coordinated,
+        GroupKind::Monitored,
+        GroupKind::Elected,
+    ] {
         for was_seen in [false, true] {
             let mut start = servers(kind, 2, |it| down(it.member("b")));
             start.member("b").down_since = None;
@@ -343,7 +367,7 @@ fn a_replica_with_an_unknown_down_time_needs_evidence_from_after_the_restart_of_
 #[test]
 fn unreplicated_messages_on_a_running_voter_need_consent() {
     for accepts_loss in [false, true] {
-        let start = servers(Kind::Voters, 3, |it| {
+        let start = servers(GroupKind::Voters, 3, |it| {
             it.member("b").unreplicated = Some("7 messages".to_owned());
         });
         let problem = refusal(request(&["b"], accepts_loss), start, None);
@@ -370,7 +394,7 @@ fn a_difference_outside_the_log_protects_the_copy_that_is_right() {
             "a",
         ),
     ];
-    for kind in [Kind::Fixed, Kind::Elected] {
+    for kind in [GroupKind::Fixed, GroupKind::Elected] {
         for (change, protected) in cases {
             for (pod, accepts_loss) in [("a", false), ("b", false), (protected, true)] {
                 let (outcome, _) = once(&request(&[pod], accepts_loss), servers(kind, 2, change));
@@ -390,7 +414,7 @@ fn a_difference_outside_the_log_protects_the_copy_that_is_right() {
 #[test]
 fn an_incomplete_comparison_protects_both_copies_but_allows_a_switchover() {
     let fail: Change = |it| it.member("b").uncompared = Some("timed out".to_owned());
-    for kind in [Kind::Fixed, Kind::Elected] {
+    for kind in [GroupKind::Fixed, GroupKind::Elected] {
         for pod in ["a", "b"] {
             let (outcome, _) = once(&request(&[pod], false), servers(kind, 2, fail));
             assert!(
@@ -401,17 +425,20 @@ fn an_incomplete_comparison_protects_both_copies_but_allows_a_switchover() {
             assert_eq!(outcome, Outcome::Done { changed: true }, "{kind:?} {pod}");
         }
     }
-    let (outcome, _) = once(&Request::Switchover(None), servers(Kind::Elected, 2, fail));
+    let (outcome, _) = once(
+        &MemberRequest::Switchover(None),
+        servers(GroupKind::Elected, 2, fail),
+    );
     assert_eq!(outcome, Outcome::Done { changed: true });
 }
 
 #[test]
 fn a_replica_that_differs_is_never_elected_and_its_master_stays_writable() {
     let differ: Change = |it| it.member("b").mismatch = Some("a queue".to_owned());
-    let mut later = Servers::new(Kind::Elected, 2);
+    let mut later = Servers::new(GroupKind::Elected, 2);
     later.after_planning = Some(differ);
-    for start in [servers(Kind::Elected, 2, differ), later] {
-        let (outcome, mut end) = once(&Request::Switchover(None), start);
+    for start in [servers(GroupKind::Elected, 2, differ), later] {
+        let (outcome, mut end) = once(&MemberRequest::Switchover(None), start);
         assert!(outcome.to_string().contains("a queue"), "{outcome}");
         assert_eq!(
             (end.member("a").role, end.member("a").fenced_until),
@@ -428,7 +455,7 @@ fn a_fixed_replica_that_is_down_needs_consent_only_if_it_has_outlived_a_crash_of
         (Some(900_000), true, true),
         (Some(1), false, true),
     ] {
-        let mut start = servers(Kind::Fixed, 2, |it| down(it.member("b")));
+        let mut start = servers(GroupKind::Fixed, 2, |it| down(it.member("b")));
         start.member("b").volume_created = 500_000;
         let master = start.member("a");
         (
@@ -439,7 +466,7 @@ fn a_fixed_replica_that_is_down_needs_consent_only_if_it_has_outlived_a_crash_of
         assert_eq!(refusal(discard("b"), start, None).is_none(), is_safe);
     }
     assert!(
-        !servers(Kind::Fixed, 2, |it| it.member("b").offset = Some(2))
+        !servers(GroupKind::Fixed, 2, |it| it.member("b").offset = Some(2))
             .group
             .is_in_sync()
     );

@@ -2,10 +2,11 @@
 
 use midships_client_kubernetes::Pvc;
 use midships_engine::simulation::Simulation;
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::CommandFault;
 use midships_operations_members::{
-    Command, GroupMember, Kind, LogComparison, ReplicationGroup, ReplicationRole, ServerInstruction,
+    Command, GroupKind, GroupMember, LogComparison, ReplicationGroup, ReplicationRole,
+    ServerInstruction,
 };
 
 const REPLICA: ReplicationRole = ReplicationRole::Replica { is_in_sync: true };
@@ -37,7 +38,7 @@ fn lacks_metadata(member: &GroupMember) -> bool {
 
 impl Servers {
     /// The pods `a`, `b` and so on. In a group with roles, `a` is the master.
-    pub fn new(kind: Kind, size: usize) -> Self {
+    pub fn new(kind: GroupKind, size: usize) -> Self {
         let mut group = ReplicationGroup::new(
             "group",
             kind,
@@ -47,7 +48,7 @@ impl Servers {
             (member.uid, member.is_ready, member.claim, member.offset) =
                 (Some("old".to_owned()), true, Some(claim("old")), Some(1));
             (member.lineage, member.has_kept_writes) = (LogComparison::Shared, true);
-            if !matches!(kind, Kind::Voters | Kind::Peers) {
+            if !matches!(kind, GroupKind::Voters | GroupKind::Peers) {
                 member.role = if member.pod == "a" {
                     ReplicationRole::Master
                 } else {
@@ -77,7 +78,7 @@ impl Servers {
     fn promote(&mut self, pod: &str) {
         let acknowledged = self.acknowledged;
         // Redis pauses writes until the replica has them. RocketMQ elects at once.
-        if self.group.kind != Kind::Elected {
+        if self.group.kind != GroupKind::Elected {
             self.member(pod).offset = Some(acknowledged);
         }
         if self.member(pod).offset < Some(acknowledged) || lacks_metadata(self.member(pod)) {
@@ -113,8 +114,8 @@ impl Servers {
                 {
                     (member.is_ready, member.offset) = (true, Some(copied));
                     member.role = match kind {
-                        Kind::Voters | Kind::Peers => ReplicationRole::Unknown,
-                        Kind::Fixed if member.pod == "a" => ReplicationRole::Master,
+                        GroupKind::Voters | GroupKind::Peers => ReplicationRole::Unknown,
+                        GroupKind::Fixed if member.pod == "a" => ReplicationRole::Master,
                         _ => REPLICA,
                     };
                 }
@@ -138,14 +139,14 @@ impl Simulation for Servers {
     type Answer = ReplicationGroup;
     type Command = Command;
 
-    fn ask(&mut self, _: Moment, _: &String) -> Result<ReplicationGroup, Unanswered> {
+    fn ask(&mut self, _: Moment, _: &String) -> Result<ReplicationGroup, RequestFailure> {
         Ok(self.group.clone())
     }
 
     fn perform(&mut self, _: Moment, command: &Command) -> Result<(), CommandFault> {
         match command {
             Command::Server(pod, ServerInstruction::Prefer)
-                if self.group.kind != Kind::Monitored =>
+                if self.group.kind != GroupKind::Monitored =>
             {
                 self.member(pod).lacks_offsets = false;
             }
@@ -186,7 +187,7 @@ impl Simulation for Servers {
             }
             Command::Evict(pod, _) if self.member(pod).eviction_refusal.is_some() => {
                 let (object, why) = (pod.clone(), "the budget allows no eviction".to_owned());
-                return Err(CommandFault::Declined(Unanswered { object, why }));
+                return Err(CommandFault::Declined(RequestFailure { object, why }));
             }
             Command::Evict(pod, uid) if self.member(pod).uid.as_ref() == Some(uid) => {
                 let member = self.member(pod);
@@ -223,7 +224,7 @@ impl Simulation for Servers {
             .group
             .members
             .iter()
-            .find(|it| it.role == ReplicationRole::Master && self.group.kind != Kind::Fixed)
+            .find(|it| it.role == ReplicationRole::Master && self.group.kind != GroupKind::Fixed)
             .map(|it| &it.pod);
         format!(
             "{master:?} {:?} {:?}",

@@ -1,12 +1,12 @@
 //! Immutable fields, volume expansion and StatefulSet resets.
 
-use midships_client_kubernetes::growth::{GrownClaim, ResizedStatefulSet};
+use midships_client_kubernetes::growth::{DesiredClaimSize, ResizedStatefulSet};
 use midships_client_kubernetes::{DataVolume, StatefulSet};
 use midships_engine::step::PlanningOutcome;
 use midships_model::fields::{Storage, StorageMode};
 use midships_model::view::ReleaseValues;
-use midships_operations_workloads::reset::Reset;
-use midships_operations_workloads::volumes::{self, Planner};
+use midships_operations_workloads::reset::StatefulSetResets;
+use midships_operations_workloads::volumes::{self, ExpansionPlanner};
 use serde_json::json;
 
 use super::{NOTHING, Plan, PlanContext};
@@ -77,7 +77,7 @@ pub(crate) fn check_immutable(context: &PlanContext<'_>) -> Plan {
     }
 }
 
-impl Planner for PlanContext<'_> {
+impl ExpansionPlanner for PlanContext<'_> {
     type Step = StepGoal;
 
     fn wanted(&self, _: &StatefulSet) -> Option<(u64, &'static str)> {
@@ -85,7 +85,7 @@ impl Planner for PlanContext<'_> {
         Some((size.mebibytes()?, "persistence.storage.size"))
     }
 
-    fn expand(&self, claims: Vec<GrownClaim>) -> StepGoal {
+    fn expand(&self, claims: Vec<DesiredClaimSize>) -> StepGoal {
         ExpandPvcsStep { claims }.into()
     }
 
@@ -125,7 +125,7 @@ pub(crate) fn reset_stateful_set(context: &PlanContext<'_>) -> Plan {
         host_path: String::new(),
         lost_nodes: Vec::new(),
     };
-    let mut reset = Reset::default();
+    let mut reset = StatefulSetResets::default();
     reset.consider(
         cluster.inventory,
         desired.names.stateful_set.clone(),

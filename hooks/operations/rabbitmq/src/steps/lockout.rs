@@ -1,8 +1,8 @@
 //! Replaces a pod whose server runs, but whose configuration keeps the hook out of the management API.
 
-use midships_client_kubernetes::inventory::Change;
+use midships_client_kubernetes::inventory::WorkloadChange;
 use midships_engine::step::Verdict;
-use midships_operations_workloads::restart::Stage;
+use midships_operations_workloads::restart::RestartStage;
 use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
 
@@ -55,7 +55,7 @@ impl StepBehavior for ReplaceUnmanagedPodStep {
         let members = &report.record.members;
         let pod = match stage(cluster, self.ordinal)? {
             _ if report.server.is_some() || !report.has_data() => return Ok(Verdict::Done),
-            Stage::Outdated(pod) => pod,
+            RestartStage::Outdated(pod) => pod,
             _ if cluster.lost_majority(members) => return Ok(Verdict::Done),
             // The pod was replaced, but its management API is still unusable. Keep waiting, so that
             // the remaining pods are left alone if the new values cause the same fault.
@@ -110,7 +110,7 @@ impl StepBehavior for ReplaceUnmanagedPodStep {
         {
             PodCommand::Cli(CliCommand::StopApp).on(self.ordinal)
         } else {
-            Change::Evict(pod.clone()).into()
+            WorkloadChange::Evict(pod.clone()).into()
         };
         Ok(act(
             [command],

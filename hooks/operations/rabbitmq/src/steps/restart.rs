@@ -1,10 +1,10 @@
 //! Replaces pods that are on an outdated revision.
 
-use midships_client_kubernetes::inventory::Change;
+use midships_client_kubernetes::inventory::WorkloadChange;
 use midships_client_kubernetes::{DataVolume, Pod};
 use midships_engine::step::Verdict;
 use midships_model::rabbitmq::Values;
-use midships_operations_workloads::restart::{self, Stage};
+use midships_operations_workloads::restart::{self, RestartStage};
 use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +14,7 @@ use crate::cluster::{ObservedCluster, PendingReason, Result};
 use crate::names::{listed, short};
 use crate::{AdditionalPodQuery, PodQuery};
 
-pub(super) fn stage<'a>(cluster: &ObservedCluster<'a>, ordinal: u32) -> Result<Stage<'a>> {
+pub(super) fn stage<'a>(cluster: &ObservedCluster<'a>, ordinal: u32) -> Result<RestartStage<'a>> {
     let names = cluster.names;
     Ok(restart::stage(
         &names.pod(ordinal),
@@ -28,7 +28,7 @@ pub(super) fn stage<'a>(cluster: &ObservedCluster<'a>, ordinal: u32) -> Result<S
 pub(crate) fn outdated<'a>(cluster: &ObservedCluster<'a>) -> Result<Vec<(u32, &'a Pod)>> {
     let mut pods = Vec::new();
     for ordinal in (0..cluster.replicas).rev() {
-        if let Stage::Outdated(pod) = stage(cluster, ordinal)? {
+        if let RestartStage::Outdated(pod) = stage(cluster, ordinal)? {
             pods.push((ordinal, pod));
         }
     }
@@ -111,7 +111,7 @@ impl StepBehavior for ReplaceDeadPodsStep {
         let names = listed(dead.iter().map(|(_, pod)| &pod.name));
         Ok(act(
             dead.into_iter()
-                .map(|(_, pod)| Change::Evict(pod.clone()).into()),
+                .map(|(_, pod)| WorkloadChange::Evict(pod.clone()).into()),
             format!("replacing unhealthy pods on an outdated revision: {names}"),
         ))
     }
@@ -131,9 +131,9 @@ impl StepBehavior for RestartNodeStep {
 
     fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let pod = match stage(cluster, self.ordinal)? {
-            Stage::Outdated(pod) => pod,
-            Stage::Replacing(why) => return Err(PendingReason::Wait(why)),
-            Stage::Ready => return Ok(Verdict::Done),
+            RestartStage::Outdated(pod) => pod,
+            RestartStage::Replacing(why) => return Err(PendingReason::Wait(why)),
+            RestartStage::Ready => return Ok(Verdict::Done),
         };
         cluster.agreed()?;
         let critical = cluster.broker(self.ordinal)?.names(PodQuery::Critical)?;
@@ -149,7 +149,7 @@ impl StepBehavior for RestartNodeStep {
             "confirming that the node is safe to stop"
         ));
         Ok(act(
-            [Change::Evict(pod.clone()).into()],
+            [WorkloadChange::Evict(pod.clone()).into()],
             format!("restarting pod {}, which is not quorum-critical", pod.name),
         ))
     }

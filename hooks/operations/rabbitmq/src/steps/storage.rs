@@ -1,6 +1,6 @@
 //! Volume expansion and StatefulSet resets, delegated to the shared implementation.
 
-use midships_client_kubernetes::growth::GrownClaim;
+use midships_client_kubernetes::growth::DesiredClaimSize;
 use midships_engine::step::Verdict;
 use midships_operations_workloads::{reset, verdict, volumes};
 use serde::{Deserialize, Serialize};
@@ -12,7 +12,7 @@ use crate::cluster::ObservedCluster;
 /// The step that expands the PVCs to their new size.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct ExpandPvcsStep {
-    pub(crate) claims: Vec<GrownClaim>,
+    pub(crate) claims: Vec<DesiredClaimSize>,
 }
 
 impl StepBehavior for ExpandPvcsStep {

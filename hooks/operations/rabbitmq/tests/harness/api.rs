@@ -1,25 +1,27 @@
 //! The simulator's responses to queries and commands. A command that a real cluster would accept but suffer from is a violation.
 
-use midships_client_kubernetes::inventory::{Change, Member, ReleaseInventory, Volume, Workload};
+use midships_client_kubernetes::inventory::{
+    ObservedClaim, ObservedPod, ObservedStatefulSet, ReleaseInventory, WorkloadChange,
+};
 use midships_client_kubernetes::{
     self as kubernetes, ConfigMap, DataVolume, Pod, Pvc, StatefulSet,
 };
 use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_client_rabbitmq::{FeatureFlag, Queue, QueueType};
 use midships_engine::simulation::{BEGINNING, Simulation};
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::CommandFault;
 use midships_operations_rabbitmq::agent::MembershipState;
 use midships_operations_rabbitmq::cli::CliCommand;
 use midships_operations_rabbitmq::{
-    Action, Answer, Command, CommandActivity, Inspection, PodCommand, PodQuery, Query,
-    StreamReplica,
+    AdditionalPodCommand, AdditionalPodQuery, Answer, Command, CommandActivity, PodCommand,
+    PodQuery, Query, StreamReplica,
 };
 
 use crate::simulator::{CATCH_UP, CRASHING, PENDING, Process, Simulator, names, template};
 
-fn ensure(condition: bool, why: &str) -> Result<(), Unanswered> {
-    condition.then_some(()).ok_or_else(|| Unanswered {
+fn ensure(condition: bool, why: &str) -> Result<(), RequestFailure> {
+    condition.then_some(()).ok_or_else(|| RequestFailure {
         object: "simulator".to_owned(),
         why: why.to_owned(),
     })
@@ -35,7 +37,7 @@ fn nodes(ordinals: impl IntoIterator<Item = u32>) -> Vec<String> {
 impl Simulator {
     fn inventory(&self) -> ReleaseInventory {
         let names = names();
-        let workloads = self.set.iter().map(|values| Workload {
+        let workloads = self.set.iter().map(|values| ObservedStatefulSet {
             set: StatefulSet {
                 name: names.stateful_set.clone(),
                 replicas: values.replicas.into(),
@@ -48,9 +50,9 @@ impl Simulator {
                 },
                 ..StatefulSet::default()
             },
-            ..Workload::default()
+            ..ObservedStatefulSet::default()
         });
-        let members = self.pods.iter().map(|(&ordinal, pod)| Member {
+        let members = self.pods.iter().map(|(&ordinal, pod)| ObservedPod {
             pod: Pod {
                 name: names.pod(ordinal),
                 uid: pod.uid.to_string(),
@@ -72,7 +74,7 @@ impl Simulator {
             },
             was_ready: self.is_ready(ordinal),
         });
-        let volumes = self.disks.iter().map(|(&ordinal, disk)| Volume {
+        let volumes = self.disks.iter().map(|(&ordinal, disk)| ObservedClaim {
             claim: Pvc {
                 name: format!("data-{}", names.pod(ordinal)),
                 uid: ordinal.to_string(),
@@ -80,7 +82,7 @@ impl Simulator {
                 capacity: Some(disk.mebibytes << 20),
                 ..Pvc::default()
             },
-            ..Volume::default()
+            ..ObservedClaim::default()
         });
         ReleaseInventory {
             workloads: workloads.collect(),
@@ -116,7 +118,7 @@ impl Simulator {
         queues.collect()
     }
 
-    fn inspect(&self, ordinal: u32, inspection: &Inspection) -> Answer {
+    fn inspect(&self, ordinal: u32, inspection: &AdditionalPodQuery) -> Answer {
         let select = |keep: &dyn Fn(&DefinitionId) -> bool| {
             let kept = self.definitions.iter().filter(|(id, _)| keep(id));
             Answer::Definitions(
@@ -125,25 +127,25 @@ impl Simulator {
             )
         };
         match inspection {
-            Inspection::Bookkeeping => select(&|id| match id {
+            AdditionalPodQuery::Bookkeeping => select(&|id| match id {
                 DefinitionId::Permission(_, user) => user == "midships",
                 _ => matches!(id, DefinitionId::Vhost(_) | DefinitionId::Parameter(_)),
             }),
-            Inspection::Objects(ids) => select(&|id| ids.contains(id)),
-            Inspection::Bindings(queues) => select(
+            AdditionalPodQuery::Objects(ids) => select(&|id| ids.contains(id)),
+            AdditionalPodQuery::Bindings(queues) => select(
                 &|id| matches!(id, DefinitionId::Binding(binding) if queues.contains(&binding.target())),
             ),
-            Inspection::BusyQueues => Answer::Queues(
+            AdditionalPodQuery::BusyQueues => Answer::Queues(
                 self.queue_list()
                     .into_iter()
                     .filter(|queue| self.busy.contains(&*queue.name))
                     .collect(),
             ),
-            Inspection::UnsynchronizedQueues => Answer::Names(self.unsynchronized.clone()),
-            Inspection::RetainedMessages => Answer::Names(Vec::from_iter(
+            AdditionalPodQuery::UnsynchronizedQueues => Answer::Names(self.unsynchronized.clone()),
+            AdditionalPodQuery::RetainedMessages => Answer::Names(Vec::from_iter(
                 self.retaining.get(&ordinal).map(|_| "7".to_owned()),
             )),
-            Inspection::UncoordinatedNodes => {
+            AdditionalPodQuery::UncoordinatedNodes => {
                 let streams = self
                     .queues
                     .values()
@@ -153,9 +155,10 @@ impl Simulator {
                     .filter(|since| **since > self.second);
                 Answer::Names(late.map(u64::to_string).collect())
             }
-            Inspection::StopObstacles => Answer::Names(self.critical(ordinal)),
-            Inspection::AccessAttempts => Answer::Names(vec![String::new(); self.access_attempts]),
-            other => panic!("unexpected query: {other:?}"),
+            AdditionalPodQuery::StopObstacles => Answer::Names(self.critical(ordinal)),
+            AdditionalPodQuery::AccessAttempts => {
+                Answer::Names(vec![String::new(); self.access_attempts])
+            }
         }
     }
 
@@ -178,7 +181,7 @@ impl Simulator {
         self.forbid(self.is_needed(ordinal), violation);
     }
 
-    fn read(&mut self, ordinal: u32, read: &PodQuery) -> Result<Answer, Unanswered> {
+    fn read(&mut self, ordinal: u32, read: &PodQuery) -> Result<Answer, RequestFailure> {
         ensure(
             self.is_running(ordinal) || (self.has_agent(ordinal) && *read == PodQuery::Report),
             "connection refused",
@@ -187,9 +190,9 @@ impl Simulator {
             read,
             PodQuery::Report
                 | PodQuery::Inspect(
-                    Inspection::AccessAttempts
-                        | Inspection::StopObstacles
-                        | Inspection::RetainedMessages
+                    AdditionalPodQuery::AccessAttempts
+                        | AdditionalPodQuery::StopObstacles
+                        | AdditionalPodQuery::RetainedMessages
                 )
         );
         ensure(!(needs_login && self.rejects_hook(ordinal)), "HTTP 401")?;
@@ -261,7 +264,7 @@ impl Simulator {
         });
     }
 
-    fn add_replica(&mut self, name: &str, node: &str) -> Result<(), Unanswered> {
+    fn add_replica(&mut self, name: &str, node: &str) -> Result<(), RequestFailure> {
         let ordinal = names().ordinal(node).unwrap();
         ensure(self.is_running(ordinal), "node_not_running")?;
         self.queues
@@ -273,7 +276,7 @@ impl Simulator {
         Ok(())
     }
 
-    fn remove_replica(&mut self, name: &str, node: &str) -> Result<(), Unanswered> {
+    fn remove_replica(&mut self, name: &str, node: &str) -> Result<(), RequestFailure> {
         let (ordinal, mut queue) = (names().ordinal(node).unwrap(), self.queues[name].clone());
         let has_quorum = 2 * self.voters(&queue).len() > queue.replicas.len();
         if queue.replicas.remove(&ordinal).is_some() {
@@ -302,7 +305,7 @@ impl Simulator {
         }
     }
 
-    fn run_cli(&mut self, ordinal: u32, command: &CliCommand) -> Result<(), Unanswered> {
+    fn run_cli(&mut self, ordinal: u32, command: &CliCommand) -> Result<(), RequestFailure> {
         match command {
             CliCommand::StopApp => {
                 self.check_stop(ordinal, "a quorum-critical node was stopped");
@@ -360,7 +363,7 @@ impl Simulator {
         Ok(())
     }
 
-    fn write(&mut self, ordinal: u32, write: &PodCommand) -> Result<(), Unanswered> {
+    fn write(&mut self, ordinal: u32, write: &PodCommand) -> Result<(), RequestFailure> {
         let needs_server = !matches!(
             write,
             PodCommand::Order(_) | PodCommand::Cli(CliCommand::ForceMetadata)
@@ -403,10 +406,9 @@ impl Simulator {
             PodCommand::AddReplica(_, name, node) => self.add_replica(name, node)?,
             PodCommand::RemoveReplica(_, name, node) => self.remove_replica(name, node)?,
             PodCommand::EnableFlag(name) => self.disabled_flags.retain(|flag| flag != name),
-            PodCommand::Act(Action::RecordLoss { queues, .. }) => {
+            PodCommand::Act(AdditionalPodCommand::RecordLoss { queues, .. }) => {
                 self.reported.extend(queues.clone());
             }
-            PodCommand::Act(other) => panic!("unexpected write: {other:?}"),
             PodCommand::Rebalance => {
                 self.rebalances += 1;
                 for (index, queue) in self
@@ -422,9 +424,9 @@ impl Simulator {
         Ok(())
     }
 
-    fn change(&mut self, change: &Change) {
+    fn change(&mut self, change: &WorkloadChange) {
         match change {
-            Change::Evict(evicted) => {
+            WorkloadChange::Evict(evicted) => {
                 if let Some((&ordinal, _)) = self
                     .pods
                     .iter()
@@ -434,7 +436,7 @@ impl Simulator {
                     self.pods.remove(&ordinal);
                 }
             }
-            Change::OrphanPods(_) => self.set = None,
+            WorkloadChange::OrphanPods(_) => self.set = None,
             other => panic!("unexpected change: {other:?}"),
         }
     }
@@ -445,7 +447,7 @@ impl Simulation for Simulator {
     type Answer = Answer;
     type Command = Command;
 
-    fn ask(&mut self, _: Moment, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(&mut self, _: Moment, query: &Query) -> Result<Answer, RequestFailure> {
         Ok(match query {
             Query::Inventory => Answer::Inventory(self.inventory()),
             Query::Applied => Answer::Applied(Some(ConfigMap {

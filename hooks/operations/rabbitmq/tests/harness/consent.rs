@@ -10,7 +10,7 @@ use midships_engine::step::{
     Direction, Memory, Operation, Phase, PlanningOutcome, Responses, Step, Verdict,
 };
 use midships_model::rabbitmq::version::Version::V4_3;
-use midships_operations_rabbitmq::agent::Mode;
+use midships_operations_rabbitmq::agent::NodeMode;
 use midships_operations_rabbitmq::release;
 
 use crate::helm::Release;
@@ -99,7 +99,7 @@ fn an_unfinished_recovery_does_not_discard_restored_volumes() {
     release.confirm(&refusal);
     release.edit(|cluster| {
         cluster.disks = snapshots;
-        cluster.disks.get_mut(&2).unwrap().record.mode = Mode::Recovering;
+        cluster.disks.get_mut(&2).unwrap().record.mode = NodeMode::Recovering;
         cluster.pods.clear();
     });
     assert!(matches!(release.heal(), HealingOutcome::Skipped(_)));
@@ -113,7 +113,7 @@ fn a_silent_member_prevents_a_forced_recovery() {
     release.edit(|cluster| cluster.unreachable.insert(4));
     let refusal = release.upgrade().unwrap_err();
     assert!(!refusal.contains("recovery.confirmation="), "{refusal}");
-    assert_eq!(release.cluster().disks[&3].record.mode, Mode::Normal);
+    assert_eq!(release.cluster().disks[&3].record.mode, NodeMode::Normal);
     assert_eq!(release.cluster().members.len(), 5);
     release.edit(|cluster| cluster.unreachable.clear());
     release.upgrade().unwrap();

@@ -2,7 +2,7 @@
 
 use midships_client_rabbitmq::Node;
 use midships_model::rabbitmq::version::Version::V4_3;
-use midships_operations_rabbitmq::agent::{MembershipState, Server};
+use midships_operations_rabbitmq::agent::{MembershipState, ServerView};
 use midships_operations_rabbitmq::formation::{FormationDecision, FormationInputs};
 
 use crate::helm::Release;
@@ -86,13 +86,13 @@ fn a_joining_node_that_comes_up_alone_starts_over() {
     let mut cluster = Release::running(3, V4_3).cluster();
     let mut own = cluster.report(1);
     own.record.role = MembershipState::Joining;
-    own.server = Some(Server {
+    own.server = Some(ServerView {
         members: vec![Node {
             name: names().node(1),
             running: true,
             ..Node::default()
         }],
-        ..Server::default()
+        ..ServerView::default()
     });
     let peers = [(0, cluster.report(0))].into();
     let situation = FormationInputs {

@@ -8,7 +8,9 @@ use midships_engine::simulation::BEGINNING;
 use midships_engine::step::Moment;
 use midships_model::rabbitmq::Values;
 use midships_model::rabbitmq::version::Version;
-use midships_operations_rabbitmq::agent::{AgentReport, MembershipState, Mode, Record, Server};
+use midships_operations_rabbitmq::agent::{
+    AgentReport, MembershipState, NodeMode, ServerView, VolumeRecord,
+};
 use midships_operations_rabbitmq::formation::{FormationDecision, FormationInputs};
 use midships_operations_rabbitmq::{NodeNames, compatibility};
 use serde_json::json;
@@ -57,7 +59,7 @@ pub struct Pod {
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Disk {
-    pub record: Record,
+    pub record: VolumeRecord,
     pub cookie: String,
     /// The series that wrote the server's data, if there is any.
     pub data: Option<Version>,
@@ -234,7 +236,7 @@ impl Simulator {
         let is_locked_out = self.rejects_hook(ordinal);
         let stale = self.stale_views.get(&ordinal);
         let view = stale.filter(|_| !self.members.contains(&ordinal));
-        let server = (self.is_running(ordinal) && !is_locked_out).then(|| Server {
+        let server = (self.is_running(ordinal) && !is_locked_out).then(|| ServerView {
             version: format!("{}.1", pod.template.0.name()),
             members: view.unwrap_or(&self.members).iter().map(node).collect(),
         });
@@ -348,9 +350,9 @@ impl Simulator {
         for ordinal in 0..values.replicas {
             self.serial += 1;
             self.disks.entry(ordinal).or_insert_with(|| Disk {
-                record: Record {
+                record: VolumeRecord {
                     volume: self.serial.to_string(),
-                    ..Record::default()
+                    ..VolumeRecord::default()
                 },
                 cookie: String::new(),
                 data: None,
@@ -414,7 +416,7 @@ impl Simulator {
         let Disk { record, data, .. } = self.disks[&ordinal].clone();
         if let Some(written) = data {
             let is_forced =
-                record.mode == Mode::Recovering && self.disabled_flags.contains("khepri_db");
+                record.mode == NodeMode::Recovering && self.disabled_flags.contains("khepri_db");
             if !self.members.contains(&ordinal) || !(is_forced || self.has_quorum(ordinal)) {
                 return;
             }

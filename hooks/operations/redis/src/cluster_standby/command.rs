@@ -9,7 +9,6 @@ pub(super) type ConfigMapEntries = Vec<(String, Option<String>)>;
 
 /// A command that the operations of a site issue. Each is safe to repeat or to deliver late.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum SiteCommand {
     /// A command that is not specific to promotion or demotion, such as a Redis request or a pod
     /// eviction.

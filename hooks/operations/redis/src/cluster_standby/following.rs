@@ -8,7 +8,9 @@
 //! approve a later, unrelated loss.
 
 use midships_engine::step::Verdict;
-use midships_model::redis::cluster_standby::{ACCEPTED, ANY_CHAIN, Cause, INTENT, PROMOTION, STOP};
+use midships_model::redis::cluster_standby::{
+    ACCEPTED, ANY_CHAIN, INTENT, PROMOTION, ProblemCause, STOP,
+};
 use midships_operations_workloads::verdict::wait;
 
 use super::command::{remove, set};
@@ -50,7 +52,7 @@ pub(super) fn standby_following(site: &ClusterSite, seen: &Observation) -> Asses
     };
     let trouble = status.trouble.as_ref();
     let declined = trouble
-        .filter(|it| it.cause == Cause::Declined)
+        .filter(|it| it.cause == ProblemCause::Declined)
         .map(|it| it.chain.as_str());
     if site.has_unused_consent(&record) {
         // The user has agreed to lose the local data. Record the narrowest confirmation that lets
@@ -78,7 +80,7 @@ pub(super) fn standby_following(site: &ClusterSite, seen: &Observation) -> Asses
         && (accepted == declined || (accepted == Some(ANY_CHAIN) && status.chain.is_empty()));
     Ok(match trouble {
         _ if is_accepted => wait("the feeder has not seen the confirmation yet"),
-        Some(trouble) if trouble.cause == Cause::Misconfigured => {
+        Some(trouble) if trouble.cause == ProblemCause::Misconfigured => {
             wait_up_to(GRACE_SECONDS, trouble.why.as_str(), seen)
                 .unwrap_or_else(|| failure(trouble))
         }

@@ -5,7 +5,8 @@ use midships_client_redis::{SLOTS, Slots};
 use midships_engine::remedy::Remedy::{Rollback, Upgrade};
 use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome, Problem, Verdict};
 use midships_model::redis::cluster_standby::{
-    ACCEPTED, FIRST_FENCE, HANDOVER, INTENT, PROMOTED, PROMOTION, Record, STATUS, STOP, SiteDataset,
+    ACCEPTED, FIRST_FENCE, HANDOVER, INTENT, PROMOTED, PROMOTION, STATUS, STOP, SiteDataset,
+    StandbyRecord,
 };
 
 use super::command::{remove, set};
@@ -255,7 +256,7 @@ impl SiteOperation {
     fn check_scale_in(
         &self,
         standing: &ClusterSite,
-        record: &Record,
+        record: &StandbyRecord,
         seen: &Observation,
     ) -> Result<(), PlanningObstacle> {
         let removed = standing.only(|server| self.desired.servers().all(|it| it != server));
@@ -305,7 +306,7 @@ impl SiteOperation {
         let (site, id) = (self.unscaled(seen)?, attempt(seen));
         let restart = StepGoal::MastersRestarted.at(&site);
         Ok(match &record {
-            Record {
+            StandbyRecord {
                 promotion: Some(copy),
                 ..
             } => {
@@ -316,8 +317,8 @@ impl SiteOperation {
             // A cluster is already running here, so any standby servers are left over from an
             // earlier promotion. Do not promote them, because their older data would replace the
             // cluster's.
-            Record { handover: None, .. } if site.has_cluster(seen) => Vec::new(),
-            Record {
+            StandbyRecord { handover: None, .. } if site.has_cluster(seen) => Vec::new(),
+            StandbyRecord {
                 handover: Some(begun),
                 ..
             } if site.has_cluster(seen) && !begun.holders.is_empty() => {
@@ -339,7 +340,7 @@ impl SiteOperation {
     }
 
     /// Cleans up after a demotion that was abandoned before it restarted a master.
-    fn cancel_demotion(&self, record: &Record, seen: &Observation) -> Steps {
+    fn cancel_demotion(&self, record: &StandbyRecord, seen: &Observation) -> Steps {
         let site = &self.site;
         let is_affected = |one: RespondingServer| {
             one.fence().is_some() || one.withdrawal().is_some() || record.handover.is_some()

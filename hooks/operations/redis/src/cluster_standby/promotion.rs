@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use midships_client_redis::site_role::RoleChangeCommand;
 use midships_engine::step::{Problem, Verdict};
 use midships_model::redis::cluster_standby::{
-    ANNOUNCED, INTENT, ORIGIN, PROMOTION, Record, STOP, ShardServer, SiteDataset, Stop,
-    StopResponse,
+    ANNOUNCED, INTENT, ORIGIN, PROMOTION, STOP, ShardServer, SiteDataset, StandbyRecord,
+    StopRequest, StopResponse,
 };
 use midships_operations_workloads::verdict::{act, wait};
 
@@ -44,7 +44,7 @@ fn holder(one: RespondingServer, slots: String) -> ShardServer {
 /// log of the primary. If `offsets` is given, the server must be at exactly that offset.
 fn of_chain(
     site: &ClusterSite,
-    record: &Record,
+    record: &StandbyRecord,
     chain: &str,
     offsets: &[u64],
     seen: &Observation,
@@ -68,7 +68,7 @@ fn of_chain(
     (0..shards).map(best).collect()
 }
 
-fn slots(record: &Record, chain: &str, shard: usize) -> String {
+fn slots(record: &StandbyRecord, chain: &str, shard: usize) -> String {
     let layout = record
         .status
         .as_ref()
@@ -108,7 +108,7 @@ fn peers<'a>(
 /// its part of the data.
 pub(super) fn newest_copy(
     site: &ClusterSite,
-    record: &Record,
+    record: &StandbyRecord,
     seen: &Observation,
 ) -> Option<SiteDataset> {
     let mut copy = SiteDataset::default();
@@ -156,7 +156,11 @@ pub(super) fn newest_copy(
 /// A shard without that chain uses a server with keys of unknown origin, as after a reinstall on
 /// retained volumes. It uses an empty server only if the user has accepted the loss with
 /// `discardLostSlots`.
-fn partial_copy(site: &ClusterSite, record: &Record, seen: &Observation) -> Option<SiteDataset> {
+fn partial_copy(
+    site: &ClusterSite,
+    record: &StandbyRecord,
+    seen: &Observation,
+) -> Option<SiteDataset> {
     let mut copy = SiteDataset::default();
     let streams = site.members(seen).filter_map(RespondingServer::stream);
     let found = match streams.map(|it| it.chain).max() {
@@ -246,7 +250,7 @@ pub(super) fn copy_chosen(
     if record.promotion.as_ref().is_some_and(|it| it.id == id) {
         return Ok(Verdict::Done);
     }
-    let mut stop = Stop::default();
+    let mut stop = StopRequest::default();
     (stop.id, stop.is_forced, stop.time) = (id, site.is_confirmed, site.promote_at.clone());
     if record.stop.as_ref() != Some(&stop) {
         return Ok(site.write(
@@ -297,7 +301,7 @@ pub(super) fn copy_chosen(
 fn choose(
     site: &ClusterSite,
     id: u64,
-    record: &Record,
+    record: &StandbyRecord,
     stopped: &StopResponse,
     may_guess: bool,
     seen: &Observation,

@@ -3,12 +3,14 @@
 
 use midships_client_redis::role::MIN_REPLICAS;
 use midships_client_redis::site_role::{self, RoleChangeCommand};
-use midships_client_redis::size::Size;
-use midships_client_redis::{self as redis, Information, Request};
+use midships_client_redis::size::DataSetSize;
+use midships_client_redis::{self as redis, InfoFields, Request};
 use midships_engine::journal::hash;
 use midships_engine::step::{Problem, Verdict};
 use midships_model::manifest::values::ClusterReplication;
-use midships_model::redis::cluster_standby::{FIRST_FENCE, Record, SUFFIX, StandbyProblem, Stream};
+use midships_model::redis::cluster_standby::{
+    DataOrigin, FIRST_FENCE, SUFFIX, StandbyProblem, StandbyRecord,
+};
 use midships_model::redis::replication::Role;
 use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
@@ -63,7 +65,7 @@ pub struct ClusterSite {
 pub(super) struct RespondingServer<'a> {
     pub server: &'a Server,
     pub shard: u32,
-    pub info: &'a Information,
+    pub info: &'a InfoFields,
 }
 
 impl RespondingServer<'_> {
@@ -77,8 +79,8 @@ impl RespondingServer<'_> {
 
     /// Identifies the primary's write log that this standby server has replicated, from the
     /// server's replication ID.
-    pub fn stream(self) -> Option<Stream> {
-        let stream = Stream::parse(self.info.text("master_replid")?)?;
+    pub fn stream(self) -> Option<DataOrigin> {
+        let stream = DataOrigin::parse(self.info.text("master_replid")?)?;
         (self.is_standby() && !self.is_loading() && stream.shard == self.shard as usize)
             .then_some(stream)
     }
@@ -88,11 +90,11 @@ impl RespondingServer<'_> {
     }
 
     pub fn has_keys(self) -> bool {
-        self.is_loading() || Size::of(self.info).keys > 0
+        self.is_loading() || DataSetSize::of(self.info).keys > 0
     }
 
     pub fn permanent_keys(self) -> u64 {
-        Size::of(self.info).permanent.unwrap_or(0)
+        DataSetSize::of(self.info).permanent.unwrap_or(0)
     }
 
     /// The `min-replicas-to-write` value with which a demotion has blocked this server's writes, or
@@ -177,7 +179,7 @@ impl ClusterSite {
     }
 
     /// Whether `replication.discardLocalData` is set and has not been used yet.
-    pub(super) fn has_unused_consent(&self, record: &Record) -> bool {
+    pub(super) fn has_unused_consent(&self, record: &StandbyRecord) -> bool {
         self.is_confirmed && record.accepted.is_none()
     }
 
@@ -261,13 +263,16 @@ impl ClusterSite {
 
     /// Reads the site's promotion and demotion state from its ConfigMap. Returns `None` if the
     /// ConfigMap does not exist.
-    pub(super) fn stored(&self, seen: &Observation) -> Result<Option<Record>, PendingReason> {
+    pub(super) fn stored(
+        &self,
+        seen: &Observation,
+    ) -> Result<Option<StandbyRecord>, PendingReason> {
         Ok(ObservationReader::new(seen)
             .config_map(&self.config_map(SUFFIX))?
-            .map(|map| Record::read(&map.data)))
+            .map(|map| StandbyRecord::read(&map.data)))
     }
 
-    pub(super) fn record(&self, seen: &Observation) -> Result<Record, PendingReason> {
+    pub(super) fn record(&self, seen: &Observation) -> Result<StandbyRecord, PendingReason> {
         self.stored(seen)?.ok_or_else(|| {
             PendingReason(format!(
                 "ConfigMap {} does not exist",

@@ -20,7 +20,6 @@ const DRAIN_SECONDS: u64 = 30;
 /// `RedisStep`.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(untagged)]
-#[non_exhaustive]
 pub enum SiteStep {
     /// A step that is not specific to promotion or demotion. Such steps also form the cluster after
     /// a promotion.

@@ -4,7 +4,7 @@
 use midships_client_kubernetes::{self as kubernetes, DataVolume, Pod, StatefulSet};
 use midships_client_redis::Request;
 use midships_engine::simulation::{BEGINNING, Simulation};
-use midships_engine::step::{Memory, Operation, PlanningOutcome, Unanswered, Verdict};
+use midships_engine::step::{Memory, Operation, PlanningOutcome, RequestFailure, Verdict};
 use midships_model::fields::{AccessMode, Storage, StorageMode};
 
 use super::platform::{SimulatedKubernetes, Topology, Values};
@@ -17,7 +17,7 @@ use crate::steps::dead_pods::ReleasePods;
 use crate::survey::OperationTrigger;
 use crate::vocabulary::{Answer, Query};
 
-type Response = Result<Answer, Unanswered>;
+type Response = Result<Answer, RequestFailure>;
 
 fn observe(
     mut platform: SimulatedKubernetes,
@@ -87,7 +87,7 @@ fn a_tls_change_that_cuts_off_the_running_servers_is_refused() {
             &operation,
             |query, response| match query {
                 Query::Redis { address, .. } => {
-                    *response = Err(Unanswered {
+                    *response = Err(RequestFailure {
                         object: address.clone(),
                         why: "connection refused".to_owned(),
                     });
@@ -145,7 +145,7 @@ fn a_server_that_does_not_report_its_tls_setting_is_no_proof_of_plaintext() {
                 ) => {
                     settings.insert("tls-replication".to_owned(), "yes".to_owned());
                     if address.contains(silent) {
-                        *response = Err(Unanswered {
+                        *response = Err(RequestFailure {
                             object: address.clone(),
                             why: "timed out".to_owned(),
                         });
@@ -247,7 +247,7 @@ fn a_server_that_loads_from_an_empty_dir_is_not_evicted() {
                 ..
             } = query
             {
-                let loading = midships_client_redis::Information::of("loading:1");
+                let loading = midships_client_redis::InfoFields::of("loading:1");
                 *response = Ok(Answer::Redis(midships_client_redis::Answer::Information(
                     loading,
                 )));

@@ -3,11 +3,11 @@
 
 use std::sync::{Arc, Mutex};
 
-use midships_client_redis::{Information, Request, Stage};
+use midships_client_redis::{InfoFields, Request, SlotMigrationState};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_engine::simulation::{SharedState, SimulatedWorld, Simulation, locked};
-use midships_engine::step::{Phase, Unanswered};
+use midships_engine::step::{Phase, RequestFailure};
 use midships_engine::world::CommandFault;
 
 use super::*;
@@ -28,7 +28,7 @@ impl RedisCluster {
             .values_mut()
             .flat_map(|one| one.given.iter_mut().flatten());
         all.map(|(one, _)| one)
-            .filter(|one| one.stage == Stage::UnderWay)
+            .filter(|one| one.stage == SlotMigrationState::UnderWay)
     }
 }
 
@@ -37,7 +37,7 @@ impl Simulation for RedisCluster {
     type Answer = Answer;
     type Command = Command;
 
-    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, RequestFailure> {
         let mut answer = self.0.ask(now, query)?;
         if let (Query::Redis { address, request }, Answer::Redis(answer)) = (query, &mut answer) {
             if let redis::Answer::SlotMigrations(Some(all)) = answer {
@@ -54,7 +54,8 @@ impl Simulation for RedisCluster {
                 request: Request::CancelImport(name),
                 ..
             } => {
-                self.active().find(|one| one.name == *name).unwrap().stage = Stage::Cancelled;
+                self.active().find(|one| one.name == *name).unwrap().stage =
+                    SlotMigrationState::Cancelled;
                 Ok(())
             }
             other => self.0.perform(now, other),
@@ -117,7 +118,7 @@ fn redis_moves_slots_key_by_key_and_cancels_an_import() {
         .flat_map(|one| one.given.iter().flatten());
     assert_eq!(
         all.map(|(one, _)| one.stage).collect::<Vec<_>>(),
-        [Stage::Cancelled]
+        [SlotMigrationState::Cancelled]
     );
 }
 
@@ -126,12 +127,12 @@ fn no_slot_moves_while_any_server_has_another_version_or_module() {
     let edits: [Edit; 3] = [
         |address, request, answer| {
             if address.contains("shard-2-0") && *request == Request::Information("server") {
-                *answer = redis::Answer::Information(Information::of("redis_version:8.8.0"));
+                *answer = redis::Answer::Information(InfoFields::of("redis_version:8.8.0"));
             }
         },
         |address, request, answer| {
             if address.contains("shard-0-1") && *request == Request::Information("server") {
-                *answer = redis::Answer::Information(Information::of("redis_version:6.2.0"));
+                *answer = redis::Answer::Information(InfoFields::of("redis_version:6.2.0"));
             }
         },
         |address, request, answer| {
@@ -166,7 +167,7 @@ fn search_indexes_stop_the_moves_that_break_them_unless_that_is_confirmed() {
                 *answer = redis::Answer::Names(["products".to_owned()].into());
             }
             Request::Information("server") => {
-                *answer = redis::Answer::Information(Information::of(version));
+                *answer = redis::Answer::Information(InfoFields::of(version));
             }
             _ => {}
         }

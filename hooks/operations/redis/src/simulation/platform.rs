@@ -1,13 +1,15 @@
 //! Adds Helm and Kubernetes to the simulated servers: pods that never start, unbound and lost
 //! volumes, full servers and ACL users.
 
-use midships_client_kubernetes::inventory::{Change, Member, ReleaseInventory, Volume, Workload};
+use midships_client_kubernetes::inventory::{
+    ObservedClaim, ObservedPod, ObservedStatefulSet, ReleaseInventory, WorkloadChange,
+};
 use midships_client_kubernetes::{self as kubernetes, DataVolume, Pod, Pvc, StatefulSet};
 use midships_client_redis::migration::SlotMigrationTask;
-use midships_client_redis::{FailoverMode, Information, Link, Request};
+use midships_client_redis::{ClusterBusLinkState, FailoverMode, InfoFields, Request};
 use midships_engine::journal::hash;
 use midships_engine::simulation::{BEGINNING, Simulation};
-use midships_engine::step::Unanswered;
+use midships_engine::step::RequestFailure;
 use midships_engine::world::CommandFault;
 use midships_model::fields::ByteQuantity;
 
@@ -131,8 +133,8 @@ pub(super) struct SimulatedKubernetes {
     number: usize,
 }
 
-fn declined(why: &str) -> Unanswered {
-    Unanswered {
+fn declined(why: &str) -> RequestFailure {
+    RequestFailure {
         object: "server".to_owned(),
         why: why.to_owned(),
     }
@@ -466,15 +468,15 @@ impl SimulatedKubernetes {
             workloads: self
                 .stateful_sets()
                 .into_iter()
-                .map(|set| Workload {
+                .map(|set| ObservedStatefulSet {
                     set,
-                    ..Workload::default()
+                    ..ObservedStatefulSet::default()
                 })
                 .collect(),
             members: self
                 .pods()
                 .into_iter()
-                .map(|pod| Member {
+                .map(|pod| ObservedPod {
                     created: if self.served.contains(&pod.name) {
                         BEGINNING
                     } else {
@@ -487,27 +489,27 @@ impl SimulatedKubernetes {
             volumes: self
                 .claims()
                 .into_iter()
-                .map(|claim| Volume {
+                .map(|claim| ObservedClaim {
                     is_blank: claim.capacity.is_none(),
                     claim,
-                    ..Volume::default()
+                    ..ObservedClaim::default()
                 })
                 .collect(),
         }
     }
 
-    fn change(&mut self, change: &Change) {
+    fn change(&mut self, change: &WorkloadChange) {
         match change {
-            Change::OrphanPods(set) => {
+            WorkloadChange::OrphanPods(set) => {
                 self.cluster.removed.insert(set.name.clone());
             }
-            Change::DeleteSet(set) => {
+            WorkloadChange::DeleteSet(set) => {
                 self.cluster.removed.insert(set.name.clone());
                 for ordinal in 0..set.replicas {
                     self.delete_pod(&format!("{}-{ordinal}", set.name));
                 }
             }
-            Change::DeleteClaim(claim) => {
+            WorkloadChange::DeleteClaim(claim) => {
                 assert_eq!(claim.capacity, None, "a bound PVC was deleted");
                 self.delete_claim(&claim.name["data-".len()..]);
             }
@@ -564,7 +566,7 @@ impl Simulation for SimulatedKubernetes {
     type Answer = Answer;
     type Command = Command;
 
-    fn ask(&mut self, _: Moment, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(&mut self, _: Moment, query: &Query) -> Result<Answer, RequestFailure> {
         let now = self.cluster.now;
         let mut answer = self.cluster.ask(now, query)?;
         match (&mut answer, query) {
@@ -591,7 +593,7 @@ impl Simulation for SimulatedKubernetes {
                         .values()
                         .any(|one| one.id == node.id && one.up_from <= now)
                     {
-                        node.link = Link::Disconnected;
+                        node.link = ClusterBusLinkState::Disconnected;
                     }
                 }
             }
@@ -603,7 +605,7 @@ impl Simulation for SimulatedKubernetes {
                     *answer = redis::Answer::Libraries([("shop".to_owned(), [0; 32])].into());
                 }
                 Request::Information("keyspace") if self.cluster.servers[address].count() > 0 => {
-                    *answer = redis::Answer::Information(Information::of("db9:keys=2,expires=0"));
+                    *answer = redis::Answer::Information(InfoFields::of("db9:keys=2,expires=0"));
                 }
                 _ => {}
             },

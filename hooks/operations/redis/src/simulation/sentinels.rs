@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use midships_client_redis::{
-    self as redis, Information, NodeId, PasswordHolder, Request, Role, Slot, Slots,
+    self as redis, InfoFields, NodeId, PasswordHolder, Request, Role, Slot, Slots,
 };
-use midships_engine::step::Unanswered;
+use midships_engine::step::RequestFailure;
 
 use super::{COPYING, Keys, SimulatedCluster, SimulatedSentinel};
 
@@ -15,8 +15,8 @@ impl SimulatedCluster {
         &self,
         address: &str,
         request: &Request,
-    ) -> Result<redis::Answer, Unanswered> {
-        let silent = |why: &str| Unanswered {
+    ) -> Result<redis::Answer, RequestFailure> {
+        let silent = |why: &str| RequestFailure {
             object: address.to_owned(),
             why: why.to_owned(),
         };
@@ -44,7 +44,7 @@ impl SimulatedCluster {
                     } else {
                         0
                     };
-                    Information::of(&format!(
+                    InfoFields::of(&format!(
                         "flags:slave\r\nmaster-link-status:ok\r\nslave-priority:{priority}\r\n"
                     ))
                 });

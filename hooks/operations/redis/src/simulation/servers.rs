@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_redis::{
-    self as redis, ClusterNodes, FailoverMode, Health, Information, Link, Migration, Node, NodeId,
-    PasswordHolder, Request, Role, SlotMigration, Slots, Stage,
+    self as redis, ClusterBusLinkState, ClusterNodes, FailoverMode, Health, InfoFields,
+    MigrationDirection, Node, NodeId, PasswordHolder, Request, Role, SlotMigration,
+    SlotMigrationState, Slots,
 };
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 
 use super::{
     BYTES_OF_A_KEY, COPYING, FORGETTING, HEARD, KnownNode, MEETING, PORT, PasswordState, SETTLING,
@@ -17,8 +18,8 @@ use crate::steps::addresses::{ADDRESS, NAME};
 use crate::steps::leaving::PRIORITY;
 
 impl SimulatedCluster {
-    pub(super) fn up(&self, address: &str) -> Result<&SimulatedServer, Unanswered> {
-        let silent = |why: &str| Unanswered {
+    pub(super) fn up(&self, address: &str) -> Result<&SimulatedServer, RequestFailure> {
+        let silent = |why: &str| RequestFailure {
             object: address.to_owned(),
             why: why.to_owned(),
         };
@@ -259,7 +260,7 @@ impl SimulatedServer {
             return Err("ERR Slots are not served by this node.".to_owned());
         }
         let under_way = given.iter().map(|(migration, _)| migration);
-        let mut under_way = under_way.filter(|one| one.stage == Stage::UnderWay);
+        let mut under_way = under_way.filter(|one| one.stage == SlotMigrationState::UnderWay);
         if under_way.any(|one| !one.slots.and(slots).is_empty()) {
             // These slots are already migrating. A real server returns an error here, which the
             // hook's Redis client treats as a harmless repetition of the command.
@@ -270,7 +271,7 @@ impl SimulatedServer {
             slots: slots.clone(),
             from: Some(self.id.clone()),
             to: Some(to.clone()),
-            stage: Stage::UnderWay,
+            stage: SlotMigrationState::UnderWay,
             message: String::new(),
             seconds: 0,
         };
@@ -294,7 +295,7 @@ impl SimulatedServer {
                 if let Some(slot) = slots.without(&self.slots).iter().next() {
                     return Err(format!("ERR I'm not the owner of hash slot {slot}"));
                 }
-                let to = Migration::To(to.clone());
+                let to = MigrationDirection::To(to.clone());
                 self.migrations
                     .extend(slots.iter().map(|slot| (slot, to.clone())));
             }
@@ -319,7 +320,7 @@ impl SimulatedServer {
     /// The number of its open slots and running atomic migrations.
     pub(super) fn migration_count(&self) -> usize {
         let given = self.given.iter().flatten();
-        let given = given.filter(|(migration, _)| migration.stage == Stage::UnderWay);
+        let given = given.filter(|(migration, _)| migration.stage == SlotMigrationState::UnderWay);
         self.migrations.len() + given.count()
     }
 
@@ -345,7 +346,7 @@ impl SimulatedServer {
     /// owner it was told about after a failover.
     pub(super) fn expected_of_others(&self, id: &NodeId) -> Slots {
         let expected = self.migrations.iter().filter_map(|(slot, migration)| {
-            let is_of_another = matches!(migration, Migration::From(from) if from != id);
+            let is_of_another = matches!(migration, MigrationDirection::From(from) if from != id);
             is_of_another.then_some(*slot)
         });
         expected.collect::<Slots>().without(&self.recognized)
@@ -362,7 +363,7 @@ impl SimulatedServer {
             health: Health::Well,
             is_meeting: known.meeting.is_some(),
             epoch: known.epoch,
-            link: Link::Connected,
+            link: ClusterBusLinkState::Connected,
             // A server ignores gossip about the new owner of a slot that it imports from another
             // node.
             slots: known.slots.without(&self.expected_of_others(id)),
@@ -415,7 +416,7 @@ impl SimulatedServer {
                     "cluster_state:{state}\r\ncluster_slots_assigned:{}\r\n",
                     self.covered().len()
                 );
-                redis::Answer::Information(Information::of(&text))
+                redis::Answer::Information(InfoFields::of(&text))
             }
             Request::Configuration(names) => {
                 let known = |name: &String| Some((name.clone(), self.settings.get(name)?.clone()));
@@ -423,7 +424,7 @@ impl SimulatedServer {
             }
             Request::Modules | Request::SearchIndexes => redis::Answer::Names(BTreeSet::new()),
             Request::Information("server") => {
-                redis::Answer::Information(Information::of("redis_version:7.0.15\r\n"))
+                redis::Answer::Information(InfoFields::of("redis_version:7.0.15\r\n"))
             }
             Request::Information("memory") => {
                 let used = self.count() * BYTES_OF_A_KEY;
@@ -438,7 +439,7 @@ impl SimulatedServer {
                         .get("maxmemory-policy")
                         .map_or("noeviction", String::as_str),
                 );
-                redis::Answer::Information(Information::of(&text))
+                redis::Answer::Information(InfoFields::of(&text))
             }
             Request::Information(_) => {
                 let text = match self.role {
@@ -454,7 +455,7 @@ impl SimulatedServer {
                     }
                     _ => "role:master\r\nmaster_repl_offset:100\r\n".to_owned(),
                 };
-                redis::Answer::Information(Information::of(&text))
+                redis::Answer::Information(InfoFields::of(&text))
             }
             _ => return None,
         })

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_client_redis::{Migration, NodeId, Request, Role, Slot, Slots};
+use midships_client_redis::{MigrationDirection, NodeId, Request, Role, Slot, Slots};
 use midships_engine::simulation::BEGINNING;
 use midships_engine::step::Moment;
 
@@ -316,7 +316,8 @@ impl SimulatedCluster {
         let mut arrived = BTreeMap::new();
         self.change(from, |one| {
             for slot in slots.iter() {
-                one.migrations.insert(slot, Migration::To(target.clone()));
+                one.migrations
+                    .insert(slot, MigrationDirection::To(target.clone()));
                 if let Some((key, version)) = one.keys.get_mut(&slot).and_then(BTreeMap::pop_first)
                 {
                     arrived.insert(slot, Keys::from([(key, version)]));
@@ -325,7 +326,8 @@ impl SimulatedCluster {
         });
         self.change(to, |one| {
             for slot in slots.iter() {
-                one.migrations.insert(slot, Migration::From(source.clone()));
+                one.migrations
+                    .insert(slot, MigrationDirection::From(source.clone()));
             }
             for (slot, keys) in arrived {
                 one.keys.entry(slot).or_default().extend(keys);

@@ -6,12 +6,12 @@ use std::sync::{Arc, Mutex};
 
 use midships_client_kubernetes::{self as kubernetes, ConfigMap};
 use midships_client_redis::role::{ANNOUNCED_IP, MIN_REPLICAS};
-use midships_client_redis::{Information, Request};
+use midships_client_redis::{InfoFields, Request};
 use midships_engine::harness::{Scenario, exercise_sampled};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_engine::simulation::{BEGINNING, SharedState, SimulatedWorld, Simulation, locked};
-use midships_engine::step::Unanswered;
+use midships_engine::step::RequestFailure;
 use midships_engine::world::CommandFault;
 use midships_model::redis::replication::Role::{self, Primary, Standby};
 
@@ -157,12 +157,12 @@ impl Simulation for TwoSiteSimulation {
     type Answer = Answer;
     type Command = Command;
 
-    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, RequestFailure> {
         self.advance(now);
         let answer = match query {
             Query::Redis { address, .. } => self
                 .status(address)
-                .map(|text| Answer::Redis(redis::Answer::Information(Information::of(&text)))),
+                .map(|text| Answer::Redis(redis::Answer::Information(InfoFields::of(&text)))),
             Query::Kubernetes(kubernetes::Query::ConfigMap { name }) => {
                 let file = serde_json::json!({"values": {"replication": {"role": self.applied}}});
                 let file = file.to_string();
@@ -193,7 +193,7 @@ impl Simulation for TwoSiteSimulation {
             }
             _ => None,
         };
-        answer.ok_or_else(|| Unanswered {
+        answer.ok_or_else(|| RequestFailure {
             object: format!("{query:?}"),
             why: "cannot be reached".to_owned(),
         })

@@ -1,8 +1,10 @@
 //! Simulated client writes and slot migration.
 
 use midships_client_redis::migration::SlotMigrationTask;
-use midships_client_redis::{Migration, NodeId, Role, Slot, SlotMigration, Stage};
-use midships_engine::step::{Moment, Unanswered};
+use midships_client_redis::{
+    MigrationDirection, NodeId, Role, Slot, SlotMigration, SlotMigrationState,
+};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::CommandFault;
 
 use super::{AWAY, FILLED, MIGRATING, MOVED, SECOND, SimulatedCluster, SimulatedServer};
@@ -23,7 +25,7 @@ impl SimulatedCluster {
             .get(&slot)
             .is_some_and(|keys| keys.contains_key(&key));
         match owner.migrations.get(&slot) {
-            Some(Migration::To(id)) if !is_here => up()
+            Some(MigrationDirection::To(id)) if !is_here => up()
                 .find(|one| one.id == *id)
                 .filter(|one| !one.expected_of_others(&owner.id).contains(slot))
                 .map(|one| one.server.address.clone()),
@@ -67,7 +69,7 @@ impl SimulatedCluster {
     /// Migrates one batch of a task, which may be interrupted midway.
     pub(super) fn go(&mut self, task: &SlotMigrationTask) -> Result<(), CommandFault> {
         let declined = |address: &str, why: &str| {
-            CommandFault::Declined(Unanswered {
+            CommandFault::Declined(RequestFailure {
                 object: address.to_owned(),
                 why: why.to_owned(),
             })
@@ -105,10 +107,10 @@ impl SimulatedCluster {
             }
             source
                 .migrations
-                .insert(slot, Migration::To(target.id.clone()));
+                .insert(slot, MigrationDirection::To(target.id.clone()));
             target
                 .migrations
-                .insert(slot, Migration::From(source.id.clone()));
+                .insert(slot, MigrationDirection::From(source.id.clone()));
             let mut keys = source.keys.remove(&slot).unwrap_or_default();
             if is_cut && let Some((first, version)) = keys.pop_first() {
                 // One key has moved, the others have not, and the slot stays open.
@@ -134,7 +136,7 @@ impl SimulatedCluster {
             self.lose(from);
         }
         if is_cut {
-            return Err(CommandFault::Unanswered(Unanswered {
+            return Err(CommandFault::Unanswered(RequestFailure {
                 object: from.clone(),
                 why: "the connection was closed".to_owned(),
             }));
@@ -209,7 +211,7 @@ impl SimulatedCluster {
         let due = self.servers.values().flat_map(|one| {
             let given = one.given.iter().flatten();
             let due = given.filter(|(migration, since)| {
-                migration.stage == Stage::UnderWay && *since + MIGRATING <= now
+                migration.stage == SlotMigrationState::UnderWay && *since + MIGRATING <= now
             });
             due.map(|(migration, _)| (one.server.address.clone(), migration.clone()))
         });
@@ -260,9 +262,9 @@ impl SimulatedCluster {
             if one.name == migration.name {
                 message.clone_into(&mut one.message);
                 one.stage = if message.is_empty() {
-                    Stage::Success
+                    SlotMigrationState::Success
                 } else {
-                    Stage::Failed
+                    SlotMigrationState::Failed
                 };
             }
         }

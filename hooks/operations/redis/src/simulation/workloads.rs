@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_client_kubernetes::growth::{ClaimGrowth, OrphanPermit};
+use midships_client_kubernetes::growth::{ClaimExpansionRequest, OrphanPermit};
 use midships_client_kubernetes::{DataVolume, Pod, Pvc, StatefulSet};
 use midships_client_redis::{Role, Slots};
 use midships_engine::simulation::BEGINNING;
@@ -188,7 +188,7 @@ impl SimulatedCluster {
     }
 
     /// Raises a PVC's request. Its capacity follows after a delay.
-    pub(super) fn grow(&mut self, growth: &ClaimGrowth) -> Result<(), String> {
+    pub(super) fn grow(&mut self, growth: &ClaimExpansionRequest) -> Result<(), String> {
         let now = self.now;
         match self.claims.get_mut(&growth.name) {
             Some((asked, _, since)) if *asked <= growth.mebibytes => {

@@ -7,7 +7,7 @@ use midships_client_kubernetes::{self as kubernetes, ConfigMap};
 use midships_client_redis::{self as redis, Request, Role, SLOTS};
 use midships_engine::journal::hash;
 use midships_engine::simulation::Simulation;
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::CommandFault;
 
 use super::{GROWING, REST, SimulatedCluster, TICK};
@@ -18,7 +18,7 @@ impl Simulation for SimulatedCluster {
     type Answer = Answer;
     type Command = Command;
 
-    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, RequestFailure> {
         self.advance(now);
         let (address, request) = match query {
             Query::Redis { address, request } => (address, request),
@@ -54,7 +54,7 @@ impl Simulation for SimulatedCluster {
             return Ok(Answer::Redis(redis::Answer::SlotMigrations(migrations)));
         }
         let answer = self.up(address)?.answer(now, self.desired.shown, request);
-        answer.map(Answer::Redis).ok_or_else(|| Unanswered {
+        answer.map(Answer::Redis).ok_or_else(|| RequestFailure {
             object: address.clone(),
             why: format!("the simulation does not know {request:?}"),
         })
@@ -70,7 +70,7 @@ impl Simulation for SimulatedCluster {
             }
             Command::GrowClaim(growth) => {
                 return self.grow(growth).map_err(|why| {
-                    CommandFault::Declined(Unanswered {
+                    CommandFault::Declined(RequestFailure {
                         object: growth.name.clone(),
                         why,
                     })
@@ -93,7 +93,7 @@ impl Simulation for SimulatedCluster {
             }
         }
         self.told(address, request).map_err(|why| {
-            CommandFault::Declined(Unanswered {
+            CommandFault::Declined(RequestFailure {
                 object: address.clone(),
                 why,
             })

@@ -6,8 +6,8 @@
 
 use std::collections::BTreeMap;
 
-use midships_client_redis::Information;
-use midships_client_redis::size::Size;
+use midships_client_redis::InfoFields;
+use midships_client_redis::size::DataSetSize;
 
 use super::status::ReplicationStatus;
 use crate::fitting::number;
@@ -32,13 +32,9 @@ pub struct StandbyAgentState {
     pub(crate) is_confirmation_used: bool,
 }
 
-/// The former name of [`StandbyAgentState`].
-pub use self::StandbyAgentState as State;
-
 /// Whether the standby's servers may sync from the primary, as decided from one poll of their
 /// status.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct SyncDecision {
     /// Why the standby is not a current copy of its primary.
     pub problem: Option<String>,
@@ -46,13 +42,10 @@ pub struct SyncDecision {
     approved: Option<String>,
 }
 
-/// The former name of [`SyncDecision`].
-pub use self::SyncDecision as Decision;
-
 impl SyncDecision {
     /// Whether a standby server must be prevented from connecting to the primary.
     #[must_use]
-    pub fn locks(&self, server: &Information) -> bool {
+    pub fn locks(&self, server: &InfoFields) -> bool {
         let server = ReplicationStatus(server);
         let is_approved = self.approved.is_some() && server.upstream() == self.approved;
         server.is_standby() && !(is_approved && is_waiting(server))
@@ -61,7 +54,7 @@ impl SyncDecision {
 
 /// Whether a server's reported replication status shows that it belongs to a standby release.
 #[must_use]
-pub fn is_standby(server: &Information) -> bool {
+pub fn is_standby(server: &InfoFields) -> bool {
     ReplicationStatus(server).is_standby()
 }
 
@@ -75,7 +68,7 @@ fn is_waiting(server: ReplicationStatus<'_>) -> bool {
 /// The address of the primary whose status [`StandbyAgentState::decide`] needs, which is the case if a server
 /// is disconnected.
 #[must_use]
-pub fn primary_to_query(servers: &[Information]) -> Option<String> {
+pub fn primary_to_query(servers: &[InfoFields]) -> Option<String> {
     servers
         .iter()
         .map(ReplicationStatus)
@@ -116,9 +109,9 @@ impl StandbyAgentState {
     /// servers.
     pub fn decide(
         &mut self,
-        servers: &[Information],
+        servers: &[InfoFields],
         expected: usize,
-        primary: Result<&Information, &str>,
+        primary: Result<&InfoFields, &str>,
         discards: bool,
     ) -> SyncDecision {
         self.is_confirmation_used &= discards;
@@ -199,7 +192,7 @@ const DIVERGED: &str = "the standby has rejected replicated commands, so its dat
 ///
 /// A restart from an AOF also starts a new history, so that alone is no evidence.
 fn loss(own: ReplicationStatus<'_>, peer: ReplicationStatus<'_>) -> Option<String> {
-    if let Some(evidence) = Size::of(own.0).loss_in(Size::of(peer.0)) {
+    if let Some(evidence) = DataSetSize::of(own.0).loss_in(DataSetSize::of(peer.0)) {
         return Some(evidence);
     }
     // Check whether the primary has restarted since the link went down. Allow 60 extra seconds,
@@ -220,21 +213,21 @@ fn loss(own: ReplicationStatus<'_>, peer: ReplicationStatus<'_>) -> Option<Strin
 mod tests {
     use super::*;
 
-    fn standby(link: &str, keys: u64) -> Information {
-        Information::of(&format!(
+    fn standby(link: &str, keys: u64) -> InfoFields {
+        InfoFields::of(&format!(
             "role:slave\nreplica-announce-ip:127.0.0.1\nmaster_host:east\nmaster_port:6379\nmaster_link_status:{link}\n\
              master_link_down_since_seconds:9\nmaster_replid:old\nmaster_repl_offset:50\nused_memory_dataset:99000000\ndb0:keys={keys},expires=0"
         ))
     }
 
-    fn primary(keys: u64, fields: &str) -> Information {
-        Information::of(&format!(
+    fn primary(keys: u64, fields: &str) -> InfoFields {
+        InfoFields::of(&format!(
             "role:master\ndb0:keys={keys},expires=0\n{}",
             fields.replace(' ', "\n")
         ))
     }
 
-    fn syncs(state: &mut StandbyAgentState, primary: &Information, discards: bool) -> bool {
+    fn syncs(state: &mut StandbyAgentState, primary: &InfoFields, discards: bool) -> bool {
         let servers = [standby("down", 1000), standby("down", 0)];
         let decision = state.decide(&servers, 2, Ok(primary), discards);
         assert_eq!(decision.locks(&servers[0]), decision.locks(&servers[1]));

@@ -13,7 +13,6 @@ use crate::vocabulary::{Command, Query};
 
 /// The number that is added to a server's `min-replicas-to-write` to stop its writes. Adding
 /// instead of replacing lets a later Job or a person recover the original value.
-#[doc(hidden)]
 pub const CUTOVER_FENCE: u64 = 900_000;
 
 /// Lists the addresses of the external Redis deployment: the one that the standby replicates from,

@@ -1,8 +1,8 @@
 //! One server's replication state.
 
 use midships_client_redis::role::{ANNOUNCED_IP, MIN_REPLICAS};
-use midships_client_redis::{self as redis, Information, Request};
-use midships_operations_workloads::discard::{self, Lineage, LogRange};
+use midships_client_redis::{self as redis, InfoFields, Request};
+use midships_operations_workloads::discard::{self, LogComparison, LogRange};
 
 use crate::query::Observation;
 use crate::vocabulary::{Answer, Query};
@@ -17,7 +17,7 @@ pub(super) const FENCE: &str = "999999";
 
 /// A server's role and replication state, as returned for [`Request::RoleStatus`].
 #[derive(Clone, Copy)]
-pub(super) struct ReplicationStatus<'a>(pub &'a Information);
+pub(super) struct ReplicationStatus<'a>(pub &'a InfoFields);
 
 impl<'a> ReplicationStatus<'a> {
     pub fn query(address: &str) -> Query {
@@ -109,20 +109,20 @@ impl<'a> ReplicationStatus<'a> {
 /// Whether the data of `server` is contained in, or has diverged from, the data of the server
 /// `holder`, according to the `INFO replication` of both.
 #[must_use]
-pub fn lineage(server: &Information, holder: &Information) -> Lineage {
+pub fn lineage(server: &InfoFields, holder: &InfoFields) -> LogComparison {
     let (server, holder) = (ReplicationStatus(server), ReplicationStatus(holder));
     if holder.has_same_history(server) {
-        return Lineage::Shared;
+        return LogComparison::Shared;
     }
     // The replication IDs differ, so check whether `holder` was promoted from the same history. A
     // promoted server reports its previous ID (`master_replid2`) and the offset at which that
     // history ended (`second_repl_offset`).
     if holder.0.text("master_replid2") != server.0.text("master_replid") {
-        Lineage::Unknown
+        LogComparison::Unknown
     } else if holder.0.value("second_repl_offset") > Some(server.offset()) {
-        Lineage::Shared
+        LogComparison::Shared
     } else {
-        Lineage::Diverged
+        LogComparison::Diverged
     }
 }
 

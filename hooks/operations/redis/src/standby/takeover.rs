@@ -12,7 +12,6 @@ use crate::query::Observation;
 use crate::vocabulary::{Command, Query};
 
 /// The configuration file of every server that midships runs, as `INFO server` reports it.
-#[doc(hidden)]
 pub const CONFIG_FILE: &str = "/run/redis/redis.conf";
 
 /// A migration in which a standby release replaces its source, a Redis master that midships does

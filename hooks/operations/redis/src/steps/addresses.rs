@@ -6,8 +6,8 @@
 
 use std::collections::BTreeMap;
 
-use midships_client_redis::{Link, Request, Slots};
-use midships_engine::step::{Problem, Unanswered, Verdict};
+use midships_client_redis::{ClusterBusLinkState, Request, Slots};
+use midships_engine::step::{Problem, RequestFailure, Verdict};
 use midships_operations_workloads::verdict::wait;
 
 use super::condition::{Assessment, StepBehavior};
@@ -66,7 +66,7 @@ impl<'a> AnnounceSettings<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub(crate) fn by(server: &Server, view: ObservationReader<'a>) -> Result<Self, Unanswered> {
+    pub(crate) fn by(server: &Server, view: ObservationReader<'a>) -> Result<Self, RequestFailure> {
         view.configuration(server, &settings()).map(Self)
     }
 
@@ -129,7 +129,7 @@ impl<'a> AnnounceSettings<'a> {
 pub(crate) fn redirect_by_ip<'a>(
     servers: impl Iterator<Item = &'a Server>,
     view: ObservationReader<'_>,
-) -> Result<Vec<Command>, Unanswered> {
+) -> Result<Vec<Command>, RequestFailure> {
     let mut commands = Vec::new();
     for server in servers {
         if AnnounceSettings::by(server, view)?.announcement().by_name {
@@ -209,7 +209,7 @@ impl AnnounceAddressStep<'_> {
             let reaches = known.is_some_and(|node| {
                 node.host == address
                     && node.host_name == wanted.name
-                    && node.link == Link::Connected
+                    && node.link == ClusterBusLinkState::Connected
             });
             one.server != server && !reaches
         });

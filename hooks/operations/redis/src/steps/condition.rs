@@ -1,6 +1,6 @@
 //! The trait that every step implements, and the limits that steps share.
 
-use midships_engine::step::{Limits, Unanswered, Verdict};
+use midships_engine::step::{Limits, RequestFailure, Verdict};
 
 use crate::desired::Shard;
 use crate::query::Observation;
@@ -19,14 +19,14 @@ const REPAIR_ATTEMPTS: u32 = 200;
 #[derive(Debug)]
 pub(crate) struct PendingReason(pub String);
 
-impl From<Unanswered> for PendingReason {
-    fn from(silent: Unanswered) -> Self {
+impl From<RequestFailure> for PendingReason {
+    fn from(silent: RequestFailure) -> Self {
         Self(describe_failures(&[silent]))
     }
 }
 
-impl From<Vec<Unanswered>> for PendingReason {
-    fn from(silent: Vec<Unanswered>) -> Self {
+impl From<Vec<RequestFailure>> for PendingReason {
+    fn from(silent: Vec<RequestFailure>) -> Self {
         Self(describe_failures(&silent))
     }
 }

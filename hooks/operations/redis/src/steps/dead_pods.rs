@@ -3,7 +3,7 @@
 
 use midships_client_kubernetes::{DataVolume, Pod, StatefulSet};
 use midships_client_redis::Request;
-use midships_engine::step::{Limits, Unanswered, Verdict};
+use midships_engine::step::{Limits, RequestFailure, Verdict};
 use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
 
@@ -54,7 +54,7 @@ impl ReleasePods {
         &self,
         servers: &'a [Server],
         view: ObservationReader<'a>,
-    ) -> Result<Vec<OutdatedPod<'a>>, Unanswered> {
+    ) -> Result<Vec<OutdatedPod<'a>>, RequestFailure> {
         let (sets, pods) = (
             view.stateful_sets(&self.cluster)?,
             view.pods(&self.cluster)?,
@@ -69,7 +69,7 @@ impl ReleasePods {
             let (Some(set), Some(pod)) = (set, pod) else {
                 continue;
             };
-            let unknown = |why: &str| Unanswered {
+            let unknown = |why: &str| RequestFailure {
                 object: format!("StatefulSet {name}"),
                 why: why.to_owned(),
             };

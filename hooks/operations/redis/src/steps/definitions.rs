@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_redis::{self as redis, Request};
-use midships_engine::step::{Unanswered, Verdict};
+use midships_engine::step::{RequestFailure, Verdict};
 use midships_operations_workloads::verdict::{act, wait};
 
 use super::condition::{Assessment, StepBehavior};
@@ -156,7 +156,7 @@ fn copy_users(
     sources: &[&Server],
     target: &Server,
     view: ObservationReader<'_>,
-) -> Result<Option<Command>, Unanswered> {
+) -> Result<Option<Command>, RequestFailure> {
     if !users(target, view)?.is_empty() {
         return Ok(None);
     }
@@ -187,7 +187,7 @@ fn copy_libraries(
     sources: &[&Server],
     target: &Server,
     view: ObservationReader<'_>,
-) -> Result<Vec<Command>, Unanswered> {
+) -> Result<Vec<Command>, RequestFailure> {
     let present = libraries(target, view)?;
     let (mut decided, mut commands) = (BTreeSet::new(), Vec::new());
     for source in sources {
@@ -211,7 +211,7 @@ fn copy_libraries(
 fn users<'a>(
     server: &Server,
     view: ObservationReader<'a>,
-) -> Result<&'a BTreeSet<String>, Unanswered> {
+) -> Result<&'a BTreeSet<String>, RequestFailure> {
     match view.answer(server, Request::Users)? {
         redis::Answer::Users(names) | redis::Answer::DeclaredUsers { others: names, .. } => {
             Ok(names)
@@ -223,14 +223,14 @@ fn users<'a>(
 fn libraries<'a>(
     server: &Server,
     view: ObservationReader<'a>,
-) -> Result<&'a BTreeMap<String, [u8; 32]>, Unanswered> {
+) -> Result<&'a BTreeMap<String, [u8; 32]>, RequestFailure> {
     match view.answer(server, Request::Libraries)? {
         redis::Answer::Libraries(digests) => Ok(digests),
         _ => Err(another(server)),
     }
 }
 
-fn verdict(commands: Result<Vec<Command>, Unanswered>) -> Verdict<Command> {
+fn verdict(commands: Result<Vec<Command>, RequestFailure>) -> Verdict<Command> {
     let why = "copying ACL users and functions to servers that lack them";
     commands.map_or_else(
         |silent| wait(describe_failures(&[silent])),

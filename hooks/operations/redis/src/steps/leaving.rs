@@ -7,8 +7,8 @@
 
 use std::collections::BTreeMap;
 
-use midships_client_redis::{Information, Request};
-use midships_engine::step::{Limits, Unanswered, Verdict};
+use midships_client_redis::{InfoFields, Request};
+use midships_engine::step::{Limits, RequestFailure, Verdict};
 use midships_operations_workloads::verdict::{act, remembering, wait};
 use serde::{Deserialize, Serialize};
 
@@ -97,7 +97,7 @@ impl SentinelScaleIn {
         name: &str,
         wanted: impl Fn(u32) -> Option<u32>,
         view: ObservationReader<'_>,
-    ) -> Result<Vec<Command>, Unanswered> {
+    ) -> Result<Vec<Command>, RequestFailure> {
         let mut commands = Vec::new();
         for server in servers {
             let found = match view.configuration(server, &names()) {
@@ -217,7 +217,7 @@ fn number(settings: &BTreeMap<String, String>, name: &str) -> u32 {
 
 /// Whether Sentinel would promote this replica in preference to the servers being removed, judging
 /// by its fields in `SENTINEL REPLICAS`.
-fn is_first_choice(replica: &Information) -> bool {
+fn is_first_choice(replica: &InfoFields) -> bool {
     let priority = replica.value("slave-priority").unwrap_or(0u32);
     let is_down = replica
         .text("flags")

@@ -3,7 +3,9 @@
 //! Such a server comes back empty, under a new node ID, while the others still list the old ID. The order is: promote a surviving replica,
 //! attach the empty server, forget the old ID. The old ID goes last because it is the evidence that a repair is needed.
 
-use midships_client_redis::{FailoverMode, Health, Link, Node, NodeId, Request, Slots};
+use midships_client_redis::{
+    ClusterBusLinkState, FailoverMode, Health, Node, NodeId, Request, Slots,
+};
 use midships_engine::step::{Limits, Problem, Verdict};
 use midships_operations_workloads::verdict::wait;
 
@@ -106,7 +108,8 @@ fn is_unreachable(id: &NodeId, landscape: &ClusterTopology<'_>) -> bool {
     let mut opinions = landscape
         .servers()
         .filter_map(|one| one.nodes.others.get(id));
-    opinions.any(|node| node.health != Health::Well || node.link == Link::Disconnected)
+    opinions
+        .any(|node| node.health != Health::Well || node.link == ClusterBusLinkState::Disconnected)
 }
 
 /// Whether a server has never joined a cluster, or knows another server of this release. Sending

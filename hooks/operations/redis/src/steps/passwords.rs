@@ -1,6 +1,6 @@
 //! Configures running servers and Sentinels with the passwords of the Secret.
 
-use midships_client_redis::{Password, PasswordHolder, Passwords, Request};
+use midships_client_redis::{PasswordHolder, PasswordMatch, PasswordRotationState, Request};
 use midships_engine::step::{Limits, Verdict};
 use midships_operations_workloads::verdict::{remembering, wait};
 use serde::{Deserialize, Serialize};
@@ -66,13 +66,14 @@ impl RotationTargets {
             }
         }
         let keeps_previous = shown == ProvidedPasswords::WithPrevious;
-        let takes = |one: &Passwords, password| one.taken.contains(&password);
-        let lacks = |one: &Passwords| {
-            !takes(one, Password::Current) || (keeps_previous && !takes(one, Password::Previous))
+        let takes = |one: &PasswordRotationState, password| one.taken.contains(&password);
+        let lacks = |one: &PasswordRotationState| {
+            !takes(one, PasswordMatch::Current)
+                || (keeps_previous && !takes(one, PasswordMatch::Previous))
         };
-        let is_left = |one: &Passwords| takes(one, Password::Other);
-        let shows_another = |one: &Passwords| !one.shows;
-        let telling = |differs: &dyn Fn(&Passwords) -> bool,
+        let is_left = |one: &PasswordRotationState| takes(one, PasswordMatch::Other);
+        let shows_another = |one: &PasswordRotationState| !one.shows;
+        let telling = |differs: &dyn Fn(&PasswordRotationState) -> bool,
                        request: &dyn Fn(PasswordHolder) -> Request,
                        why| {
             let others = found.iter().filter(|(_, _, passwords)| differs(passwords));

@@ -2,7 +2,7 @@
 
 use midships_client_kubernetes::{Pod, StatefulSet};
 use midships_client_redis::{Health, Request};
-use midships_engine::step::{Limits, Unanswered, Verdict};
+use midships_engine::step::{Limits, RequestFailure, Verdict};
 use midships_operations_workloads::restart;
 use midships_operations_workloads::verdict::{act, remembering, wait};
 use serde::{Deserialize, Serialize};
@@ -71,21 +71,21 @@ pub(crate) enum RestartStage<'a> {
 pub(crate) fn stage<'a>(
     renewal: &Renewal,
     seen: &'a Observation,
-) -> Result<RestartStage<'a>, Unanswered> {
+) -> Result<RestartStage<'a>, RequestFailure> {
     let view = ObservationReader::new(seen);
     let name = &renewal.server.pod;
     let pods = view.pods(&renewal.cluster)?;
     let sets = view.stateful_sets(&renewal.cluster)?;
     Ok(
         match restart::stage(name, &renewal.stateful_set, pods, sets)? {
-            restart::Stage::Outdated(pod) if seen.memory.contains_key(OUTDATED) => {
+            restart::RestartStage::Outdated(pod) if seen.memory.contains_key(OUTDATED) => {
                 RestartStage::Outdated { pod, pods }
             }
-            restart::Stage::Outdated(_) => RestartStage::Waiting(wait_for_confirmation(format!(
-                "pod {name} is on an outdated revision"
-            ))),
-            restart::Stage::Replacing(why) => RestartStage::Waiting(wait(why)),
-            restart::Stage::Ready => RestartStage::Newest,
+            restart::RestartStage::Outdated(_) => RestartStage::Waiting(wait_for_confirmation(
+                format!("pod {name} is on an outdated revision"),
+            )),
+            restart::RestartStage::Replacing(why) => RestartStage::Waiting(wait(why)),
+            restart::RestartStage::Ready => RestartStage::Newest,
         },
     )
 }
@@ -100,8 +100,8 @@ pub(crate) fn is_outdated(
     stateful_set: &str,
     sets: &[StatefulSet],
     pods: &[Pod],
-) -> Result<bool, Unanswered> {
-    let unknown = |why: &str| Unanswered {
+) -> Result<bool, RequestFailure> {
+    let unknown = |why: &str| RequestFailure {
         object: format!("StatefulSet {stateful_set}"),
         why: why.to_owned(),
     };

@@ -1,6 +1,6 @@
 //! Expands PVCs, and deletes their StatefulSets so that Helm can recreate them with the new size.
 
-use midships_client_kubernetes::growth::GrownClaim;
+use midships_client_kubernetes::growth::DesiredClaimSize;
 use midships_engine::step::{Limits, Verdict};
 use midships_operations_workloads::{verdict, volumes};
 
@@ -12,7 +12,7 @@ use crate::vocabulary::{Command, Query};
 /// Raises the storage requests of PVCs, and waits until the volumes have grown.
 pub(crate) struct ExpandPvcsStep<'a> {
     pub cluster: &'a str,
-    pub claims: &'a [GrownClaim],
+    pub claims: &'a [DesiredClaimSize],
 }
 
 impl StepBehavior for ExpandPvcsStep<'_> {

@@ -1,8 +1,8 @@
 //! Changes to StatefulSets and PVCs that Helm cannot make itself.
 
-use midships_client_kubernetes::inventory::Change;
-use midships_client_kubernetes::pinning::{self, Policy};
-use midships_engine::step::{Limits, Unanswered, Verdict};
+use midships_client_kubernetes::inventory::WorkloadChange;
+use midships_client_kubernetes::pinning::{self, NodePinningPolicy};
+use midships_engine::step::{Limits, RequestFailure, Verdict};
 use midships_operations_workloads::{reset, verdict};
 use serde::{Deserialize, Serialize};
 
@@ -18,7 +18,7 @@ use crate::vocabulary::{Command, Query};
 #[serde(rename_all = "snake_case")]
 pub enum StatefulSetChange {
     /// Keep HostPath pods on the nodes of their data.
-    Pin(Vec<Policy>),
+    Pin(Vec<NodePinningPolicy>),
     /// Delete objects so that Helm creates them from the new values.
     Recreate {
         /// StatefulSets to delete, leaving their pods running.
@@ -55,7 +55,7 @@ impl StatefulSetChange {
         &self,
         cluster: &str,
         view: ObservationReader<'_>,
-    ) -> Result<Verdict<Command>, Unanswered> {
+    ) -> Result<Verdict<Command>, RequestFailure> {
         let inventory = view.inventory(cluster)?;
         let verdict = match self {
             Self::Pin(policies) => policies
@@ -77,7 +77,7 @@ impl StatefulSetChange {
                 let sets = shards
                     .filter_map(|shard| inventory.workload(shard.servers.first()?.stateful_set()));
                 verdict::act(
-                    sets.map(|workload| Change::DeleteSet(workload.set.clone())),
+                    sets.map(|workload| WorkloadChange::DeleteSet(workload.set.clone())),
                     "deleting empty shards that a failed revision left behind",
                 )
             }

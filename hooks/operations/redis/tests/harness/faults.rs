@@ -8,9 +8,9 @@ use midships_client_redis::{FailoverMode, PasswordHolder, Request, Slots};
 use midships_engine::report::{Outcome, ProgressMessage};
 use midships_engine::runner;
 use midships_engine::simulation::{SharedState, SimulatedWorld, Simulation, locked};
-use midships_engine::step::{Moment, Operation, Phase, Unanswered};
+use midships_engine::step::{Moment, Operation, Phase, RequestFailure};
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, RunnerIo, StoreFault, StoredJournal,
+    CommandFault, CommandPermit, Interrupted, LeaseRecord, RunnerIo, StoreFault, StoredJournal,
 };
 use midships_operations_redis::announce_addresses::AnnounceAddresses;
 use midships_operations_redis::change_replicas::ChangeReplicas;
@@ -500,7 +500,7 @@ impl Refusing<'_> {
                     .replace("{0}", from)
                     .replace("{1}", to)
                     .replace("{2}", others);
-                return Some(CommandFault::Unanswered(Unanswered {
+                return Some(CommandFault::Unanswered(RequestFailure {
                     object: from.clone(),
                     why: told,
                 }));
@@ -523,7 +523,10 @@ impl RunnerIo for Refusing<'_> {
         self.world.pause(milliseconds)
     }
 
-    fn ask(&mut self, queries: &[Query]) -> Result<Vec<Result<Answer, Unanswered>>, Interrupted> {
+    fn ask(
+        &mut self,
+        queries: &[Query],
+    ) -> Result<Vec<Result<Answer, RequestFailure>>, Interrupted> {
         let mut answers = self.world.ask(queries)?;
         for (query, answer) in queries.iter().zip(&mut answers) {
             let Query::Redis { address, request } = query else {
@@ -535,7 +538,7 @@ impl RunnerIo for Refusing<'_> {
                 is_command: false,
             };
             if let Some(refusal) = self.meets(&sent) {
-                *answer = Err(Unanswered {
+                *answer = Err(RequestFailure {
                     object: address.clone(),
                     why: refusal.told,
                 });
@@ -544,7 +547,7 @@ impl RunnerIo for Refusing<'_> {
         Ok(answers)
     }
 
-    fn perform(&mut self, command: &Command, permit: &Permit) -> Result<(), CommandFault> {
+    fn perform(&mut self, command: &Command, permit: &CommandPermit) -> Result<(), CommandFault> {
         let fault = match command {
             Command::Redis { address, request } => {
                 let sent = Sent {
@@ -553,7 +556,7 @@ impl RunnerIo for Refusing<'_> {
                     is_command: true,
                 };
                 self.meets(&sent).map(|refusal| {
-                    let fault = Unanswered {
+                    let fault = RequestFailure {
                         object: address.clone(),
                         why: refusal.told,
                     };

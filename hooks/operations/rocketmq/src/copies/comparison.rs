@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// A kind of difference, classified by how it can be resolved.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-#[non_exhaustive]
 pub enum ReplicaMismatchKind {
     /// The replica lacks something that it will fetch from the master within a minute.
     Lagging,
@@ -21,12 +20,8 @@ pub enum ReplicaMismatchKind {
     Unreplicated,
 }
 
-/// The former name of [`ReplicaMismatchKind`].
-pub use self::ReplicaMismatchKind as Mismatch;
-
 /// The differences between one replica and its master.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct ReplicaComparison {
     /// The differences, keyed by whether they are latent (clients would notice them only later) and
     /// by kind. Each value is the description of the first such difference, and their count.
@@ -44,9 +39,6 @@ pub struct ReplicaComparison {
     /// Whether the replica has just started, and has not fetched the master's metadata yet.
     pub is_fetching: bool,
 }
-
-/// The former name of [`ReplicaComparison`].
-pub use self::ReplicaComparison as Comparison;
 
 impl ReplicaComparison {
     /// Adds a difference. `text` describes it, and is worded to follow the replica's name in a

@@ -15,8 +15,6 @@ mod seed;
 mod step;
 pub mod vocabulary;
 
-/// The former name of [`CopyTask`].
-pub use operation::CopyTask as Task;
 pub use operation::{CopyOperation, CopyTask};
 pub use seed::CHECKPOINT;
 pub use step::CopyStep;

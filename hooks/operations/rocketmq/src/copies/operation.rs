@@ -13,7 +13,6 @@ use crate::restore_masters::restorable;
 
 /// The condition that a copy operation establishes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum CopyTask {
     /// Each replica has everything that its master retains.
     SeedReplicas,

@@ -15,7 +15,6 @@ pub type Queue = (String, u32);
 
 /// The committed offset of a consumer group in one queue.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct CommittedOffset {
     /// The name of the consumer group.
     pub group: String,
@@ -26,9 +25,6 @@ pub struct CommittedOffset {
     /// The range of offsets that the queue holds, read after the group's committed offset.
     pub stored: Range<u64>,
 }
-
-/// The former name of [`CommittedOffset`].
-pub use self::CommittedOffset as Position;
 
 impl CommittedOffset {
     /// Creates the position of `group` in a queue that holds the offsets `stored`.
@@ -51,7 +47,6 @@ impl CommittedOffset {
 
 /// How a copied store is adjusted so that no group skips a new message.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct OffsetAdjustment {
     /// The offsets of the padding entries to append to each consume queue, so that it reaches the
     /// committed offsets.
@@ -60,9 +55,6 @@ pub struct OffsetAdjustment {
     /// committed offset.
     pub lowered: Vec<CommittedOffset>,
 }
-
-/// The former name of [`OffsetAdjustment`].
-pub use self::OffsetAdjustment as Continuation;
 
 impl OffsetAdjustment {
     /// Computes the adjustment for a store whose commit log starts at `log_start`. Pass `false` for

@@ -3,7 +3,7 @@
 //! Controllers elect the first broker that registers, and grant IDs and epochs from 1 again. All brokers are therefore held back in
 //! their start scripts, and return without their IDs and epochs, the best copy first.
 
-use midships_client_rocketmq::{ElectedBroker, MasterElectionState};
+use midships_client_rocketmq::{MasterElectionState, RegisteredBroker};
 use midships_engine::step::{Problem, Verdict};
 use midships_operations_workloads::discard::{self, DataLossRisk};
 use midships_operations_workloads::verdict::act;
@@ -45,7 +45,7 @@ impl<'a> ObservedBroker<'a> {
         self.is_held() || self.volume.has_fixed_role
     }
 
-    fn is_among<'b>(&self, known: impl IntoIterator<Item = &'b ElectedBroker>) -> bool {
+    fn is_among<'b>(&self, known: impl IntoIterator<Item = &'b RegisteredBroker>) -> bool {
         let mut known = known.into_iter();
         !self.is_held()
             && known.any(|it| Some(it.id) == self.volume.id && self.broker.is_at(&it.address))

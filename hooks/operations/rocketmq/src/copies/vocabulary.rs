@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 
 use midships_client_rocketmq::MasterElectionState;
-use midships_engine::step::{Responses, Unanswered, Verdict};
-use midships_operations_workloads::discard::{Lineage, LogRange};
+use midships_engine::step::{RequestFailure, Responses, Verdict};
+use midships_operations_workloads::discard::{LogComparison, LogRange};
 
 use super::comparison::ReplicaComparison;
 use super::queue_ends::CommittedOffset;
@@ -13,7 +13,6 @@ use crate::desired::Broker;
 
 /// A broker's commit log.
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
-#[non_exhaustive]
 pub struct CommitLogExtent {
     /// The offset of its first file.
     pub start: u64,
@@ -26,9 +25,6 @@ pub struct CommitLogExtent {
     pub boot: u64,
 }
 
-/// The former name of [`CommitLogExtent`].
-pub use self::CommitLogExtent as Log;
-
 impl CommitLogExtent {
     pub(super) fn extent(&self) -> LogRange {
         LogRange::new(self.retained_start, self.end)
@@ -37,7 +33,6 @@ impl CommitLogExtent {
 
 /// The state files and markers on a broker's volume.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
 #[allow(
     clippy::struct_excessive_bools,
     reason = "each is a file on the volume"
@@ -83,12 +78,8 @@ pub struct BrokerVolumeState {
     pub version: String,
 }
 
-/// The former name of [`BrokerVolumeState`].
-pub use self::BrokerVolumeState as Volume;
-
 /// The state of a broker's pod.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct BrokerPodState {
     /// Whether Kubernetes reports the pod as ready.
     pub is_ready: bool,
@@ -96,12 +87,8 @@ pub struct BrokerPodState {
     pub is_claim_deleted: bool,
 }
 
-/// The former name of [`BrokerPodState`].
-pub use self::BrokerPodState as Pod;
-
 /// Identifies one copy of store files to a replica from another broker of its group (the donor).
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
-#[non_exhaustive]
 pub struct ReplicaFileCopy {
     /// The broker that receives the files.
     pub replica: Broker,
@@ -115,9 +102,6 @@ pub struct ReplicaFileCopy {
     pub epoch: u64,
 }
 
-/// The former name of [`ReplicaFileCopy`].
-pub use self::ReplicaFileCopy as Seed;
-
 impl ReplicaFileCopy {
     /// Whether the donor is the master, whose metadata is authoritative.
     #[must_use]
@@ -128,7 +112,6 @@ impl ReplicaFileCopy {
 
 /// A read-only request of the copy operations.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
-#[non_exhaustive]
 pub enum Query {
     /// The commit log of a running broker.
     Log(Broker),
@@ -159,7 +142,6 @@ pub enum Query {
 
 /// The response to the [`Query`] of the same name.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum CopyQueryAnswer {
     /// The extent of the commit log.
     Log(CommitLogExtent),
@@ -170,7 +152,7 @@ pub enum CopyQueryAnswer {
     /// The state of the pod.
     Pod(BrokerPodState),
     /// Whether two commit logs have the same content at the offsets that both hold.
-    Lineage(Lineage),
+    Lineage(LogComparison),
     /// The store paths, for [`Query::Parts`], [`Query::Staged`] and [`Query::Queues`].
     Paths(BTreeSet<String>),
     /// The record, if the controllers have one.
@@ -183,13 +165,9 @@ pub enum CopyQueryAnswer {
     IsOpen(bool),
 }
 
-/// The former name of [`CopyQueryAnswer`].
-pub use self::CopyQueryAnswer as Answer;
-
 /// A change that a copy operation makes. A copy may outlast its command; repeating the command then
 /// waits for the same copy.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum Command {
     /// Stages parts of the donor's store on the replica's volume.
     Copy(Box<ReplicaFileCopy>, Vec<String>),
@@ -230,12 +208,12 @@ pub(super) enum MissingInput {
     /// order in which an evaluation reads them.
     Unasked(Box<Query>),
     /// A server does not respond, or has not reached the required state.
-    Pending(Unanswered),
+    Pending(RequestFailure),
 }
 
 impl MissingInput {
     pub fn pending(broker: &Broker, why: impl Into<String>) -> Self {
-        Self::Pending(Unanswered {
+        Self::Pending(RequestFailure {
             object: format!("pod {}", broker.pod),
             why: why.into(),
         })
@@ -248,9 +226,9 @@ impl MissingInput {
         }
     }
 
-    pub fn reason(self) -> Unanswered {
+    pub fn reason(self) -> RequestFailure {
         match self {
-            Self::Unasked(query) => Unanswered {
+            Self::Unasked(query) => RequestFailure {
                 object: format!("{query:?}"),
                 why: "was not queried".to_owned(),
             },
@@ -327,7 +305,10 @@ impl<'a> CopyObservationReader<'a> {
         read!(self, Query::Pod(broker.clone()), Pod).copied()
     }
 
-    pub fn lineage(self, logs: [(&Broker, CommitLogExtent); 2]) -> Result<Lineage, MissingInput> {
+    pub fn lineage(
+        self,
+        logs: [(&Broker, CommitLogExtent); 2],
+    ) -> Result<LogComparison, MissingInput> {
         let logs = logs.map(|(broker, log)| (broker.clone(), log));
         read!(self, Query::Lineage(Box::new(logs)), Lineage).copied()
     }

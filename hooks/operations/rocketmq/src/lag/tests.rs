@@ -1,6 +1,6 @@
 //! Tests of the unread message counts, against the simulator.
 
-use midships_client_rocketmq::{Reply, TimedMessages, TopicConfiguration};
+use midships_client_rocketmq::{Reply, TimerMessageCount, TopicConfiguration};
 use midships_engine::simulation::Simulation;
 use midships_engine::step::{Memory, Responses};
 
@@ -134,7 +134,7 @@ fn an_empty_timer_wheel_overrules_a_stale_count_of_revive_entries() {
                 table.extend(in_wheel.map(|count| (IN_WHEEL.to_owned(), count.to_owned())));
             }
             Reply::TimerMetrics(metrics) => {
-                let stale = TimedMessages {
+                let stale = TimerMessageCount {
                     count: 53,
                     changed: 0,
                 };

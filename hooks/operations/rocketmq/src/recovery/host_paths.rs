@@ -1,7 +1,7 @@
 //! `pin_pods`: pods with HostPath volumes stay on the nodes that hold their data.
 
-use midships_client_kubernetes::pinning::{self, Relocation};
-use midships_engine::step::{Unanswered, Verdict};
+use midships_client_kubernetes::pinning::{self, MisplacedPodPolicy};
+use midships_engine::step::{RequestFailure, Verdict};
 
 use crate::desired::{DesiredRelease, Phase};
 use crate::steps::RocketmqStep;
@@ -19,7 +19,7 @@ pub(super) fn plan(
     }
     let steps = desired.host_paths.iter().cloned().filter_map(|mut policy| {
         if phase == Phase::Before {
-            policy.relocation = Relocation::Never;
+            policy.relocation = MisplacedPodPolicy::Never;
         }
         let is_pinned = matches!(pinning::next(&policy, inventory), Verdict::Done);
         (!is_pinned).then(|| RocketmqStep::PodsPinned {
@@ -35,14 +35,17 @@ pub(super) fn plan(
 
 pub(super) fn plan_all(desired: &DesiredRelease, view: ObservationReader<'_>) -> PlanningResult {
     let inventory = view.inventory(&desired.full_name)?;
-    let mut pods = desired.host_paths.iter().flat_map(pinning::Policy::pods);
+    let mut pods = desired
+        .host_paths
+        .iter()
+        .flat_map(pinning::NodePinningPolicy::pods);
     let is_starting = |pod: &String| {
         inventory
             .member(pod)
             .is_none_or(|member| !member.was_ready && pinning::absent_from(&member.pod).is_none())
     };
     match pods.find(is_starting) {
-        Some(pod) => Err(Unanswered {
+        Some(pod) => Err(RequestFailure {
             object: format!("pod {pod}"),
             why: "not ready yet".to_owned(),
         }),

@@ -1,6 +1,6 @@
 //! `reset_stateful_sets`: clears away what a failed install or upgrade left, so that Helm can apply corrected values.
 
-use midships_client_kubernetes::inventory::{ReleaseInventory, Workload};
+use midships_client_kubernetes::inventory::{ObservedStatefulSet, ReleaseInventory};
 use midships_client_kubernetes::{DataVolume, StatefulSet};
 use midships_engine::step::Moment;
 use midships_model::fields::{ByteQuantity, StorageMode};
@@ -98,7 +98,7 @@ pub(crate) fn binding(
 fn needs_clean_template(
     desired: &DesiredRelease,
     inventory: &ReleaseInventory,
-    workload: &Workload,
+    workload: &ObservedStatefulSet,
 ) -> bool {
     let set = &workload.set;
     if set.name == desired.controller_set() {

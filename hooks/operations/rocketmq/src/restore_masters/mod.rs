@@ -12,8 +12,8 @@ use std::collections::BTreeSet;
 
 use midships_client_kubernetes::inventory::ReleaseInventory;
 use midships_engine::remedy::Remedy::Reapply;
-use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Unanswered};
-use midships_operations_workloads::discard::{self, Lineage, LogRange};
+use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, RequestFailure};
+use midships_operations_workloads::discard::{self, LogComparison, LogRange};
 
 use self::steps::RestoreStep;
 use self::vocabulary::{
@@ -300,7 +300,7 @@ impl RestoreMasters {
         };
         let mut candidates = Vec::new();
         for replica in replicas(master, &self.desired) {
-            let unavailable = |unanswered: Unanswered| {
+            let unavailable = |unanswered: RequestFailure| {
                 refusal(
                     format!(
                         "replica {}, which may have the most messages, does not respond: {}",
@@ -341,7 +341,7 @@ impl RestoreMasters {
                     .saturating_sub(bytes)
                     .max(bytes.min(1)),
             );
-            if discard::check(served, held, Lineage::Shared).is_err() {
+            if discard::check(served, held, LogComparison::Shared).is_err() {
                 return Err(refusal(
                     format!(
                         "replica {} cannot read the last {bytes} bytes of its commit log: it has diverged from the master, or holds a \
@@ -417,7 +417,7 @@ impl Operation for RestoreMasters {
         };
         let unready = match facts.unready() {
             Ok(unready) => unready,
-            Err(Unanswered { object, why }) => {
+            Err(RequestFailure { object, why }) => {
                 return wait(Problem::new(
                     object,
                     why,

@@ -1,7 +1,7 @@
 //! The journaled steps of a restore.
 
 use midships_engine::remedy::Remedy::Reapply;
-use midships_engine::step::{Direction, Limits, Problem, Responses, Step, Unanswered, Verdict};
+use midships_engine::step::{Direction, Limits, Problem, RequestFailure, Responses, Step, Verdict};
 use midships_operations_workloads::verdict::{act, remembering};
 use serde::{Deserialize, Serialize};
 
@@ -27,7 +27,6 @@ const SILENT_SINCE: &str = "silentSince";
     rename_all = "snake_case",
     rename_all_fields = "camelCase"
 )]
-#[non_exhaustive]
 pub enum RestoreStep {
     /// The master's store is a copy of a replica's.
     StoreCopied {
@@ -60,7 +59,7 @@ pub enum RestoreStep {
     },
 }
 
-type Assessment = Result<Verdict<Command>, Unanswered>;
+type Assessment = Result<Verdict<Command>, RequestFailure>;
 
 /// The first batch of missing store files or directories: as many as one copy command transfers.
 pub(crate) fn next_parts(mut missing: Vec<String>) -> Vec<String> {
@@ -76,7 +75,7 @@ pub(crate) fn next_parts(mut missing: Vec<String>) -> Vec<String> {
 /// [`SILENCE_MILLISECONDS`].
 pub(crate) fn await_pod<Q: Ord, A, C>(
     seen: &Responses<Q, A>,
-    Unanswered { object, why }: Unanswered,
+    RequestFailure { object, why }: RequestFailure,
     remedy: Option<&str>,
 ) -> Verdict<C> {
     let now = i64::try_from(seen.now).unwrap_or(i64::MAX);

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_engine::step::{Responses, Unanswered};
+use midships_engine::step::{RequestFailure, Responses};
 use serde::{Deserialize, Serialize};
 
 use crate::desired::Broker;
@@ -18,9 +18,6 @@ pub struct SourceReplica {
     /// Where its commit log ends.
     pub log_end: i64,
 }
-
-/// The former name of [`SourceReplica`].
-pub use self::SourceReplica as Source;
 
 /// A read-only request of a restore.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
@@ -42,7 +39,6 @@ pub enum Query {
 
 /// The response to a [`Query`].
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub enum RestoreQueryAnswer {
     /// The response to [`Query::UnreadyMasters`].
     Unready(Vec<UnreadyMaster>),
@@ -72,9 +68,6 @@ pub enum RestoreQueryAnswer {
     },
 }
 
-/// The former name of [`RestoreQueryAnswer`].
-pub use self::RestoreQueryAnswer as Answer;
-
 /// A master that is not ready.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct UnreadyMaster {
@@ -83,9 +76,6 @@ pub struct UnreadyMaster {
     /// Whether its volume was created after its group.
     pub has_new_volume: bool,
 }
-
-/// The former name of [`UnreadyMaster`].
-pub use self::UnreadyMaster as Unready;
 
 /// A change that a restore makes. A copy may outlast its command; repeating the command then waits
 /// for the same copy.
@@ -130,8 +120,8 @@ impl<'a> RestoreObservationReader<'a> {
         self,
         query: &Query,
         payload: impl FnOnce(&'a RestoreQueryAnswer) -> Option<T>,
-    ) -> Result<T, Unanswered> {
-        let missing = || Unanswered {
+    ) -> Result<T, RequestFailure> {
+        let missing = || RequestFailure {
             object: format!("{query:?}"),
             why: "was not queried".to_owned(),
         };
@@ -145,7 +135,7 @@ impl<'a> RestoreObservationReader<'a> {
         .ok_or_else(missing)
     }
 
-    pub fn unready(self) -> Result<&'a [UnreadyMaster], Unanswered> {
+    pub fn unready(self) -> Result<&'a [UnreadyMaster], RequestFailure> {
         self.read(&Query::UnreadyMasters, |answer| {
             if let RestoreQueryAnswer::Unready(masters) = answer {
                 Some(masters.as_slice())
@@ -155,7 +145,7 @@ impl<'a> RestoreObservationReader<'a> {
         })
     }
 
-    pub fn log_end(self, broker: &Broker) -> Result<i64, Unanswered> {
+    pub fn log_end(self, broker: &Broker) -> Result<i64, RequestFailure> {
         self.read(&Query::LogEnd(broker.clone()), |answer| {
             if let RestoreQueryAnswer::LogEnd(end)
             | RestoreQueryAnswer::Partial { log_end: end, .. }
@@ -185,7 +175,7 @@ impl<'a> RestoreObservationReader<'a> {
         }
     }
 
-    pub fn is_empty(self, broker: &Broker) -> Result<bool, Unanswered> {
+    pub fn is_empty(self, broker: &Broker) -> Result<bool, RequestFailure> {
         self.read(&Query::IsEmpty(broker.clone()), |answer| {
             if let RestoreQueryAnswer::IsEmpty(is_empty) = answer {
                 Some(*is_empty)
@@ -195,11 +185,11 @@ impl<'a> RestoreObservationReader<'a> {
         })
     }
 
-    pub fn parts(self, broker: &Broker) -> Result<&'a BTreeSet<String>, Unanswered> {
+    pub fn parts(self, broker: &Broker) -> Result<&'a BTreeSet<String>, RequestFailure> {
         self.paths(&Query::Parts(broker.clone()))
     }
 
-    pub fn paths(self, query: &Query) -> Result<&'a BTreeSet<String>, Unanswered> {
+    pub fn paths(self, query: &Query) -> Result<&'a BTreeSet<String>, RequestFailure> {
         self.read(query, |answer| {
             if let RestoreQueryAnswer::Parts(parts) = answer {
                 Some(parts)
@@ -209,7 +199,10 @@ impl<'a> RestoreObservationReader<'a> {
         })
     }
 
-    pub fn unsynced_topics(self, broker: &Broker) -> Result<&'a BTreeMap<String, u32>, Unanswered> {
+    pub fn unsynced_topics(
+        self,
+        broker: &Broker,
+    ) -> Result<&'a BTreeMap<String, u32>, RequestFailure> {
         self.read(&Query::UnsyncedTopics(broker.clone()), |answer| {
             if let RestoreQueryAnswer::Topics(topics) = answer {
                 Some(topics)

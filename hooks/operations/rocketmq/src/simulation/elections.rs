@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use midships_client_rocketmq::{ElectedBroker, Elections, MasterElectionState, Reply, Request};
+use midships_client_rocketmq::{Elections, MasterElectionState, RegisteredBroker, Reply, Request};
 
 use super::{BrokerState, FETCHED, SECOND, SimulatedBroker, SimulatedCluster};
 use crate::desired::Broker;
@@ -74,10 +74,10 @@ impl SimulatedCluster {
     /// Leaves a deleted broker registered with the controllers.
     #[must_use]
     pub fn with_remembered(mut self, broker: &Broker, id: i64) -> Self {
-        let gone = ElectedBroker {
+        let gone = RegisteredBroker {
             id,
             address: broker.address.clone(),
-            ..ElectedBroker::default()
+            ..RegisteredBroker::default()
         };
         let of_group = self.remembered.entry(broker.name.clone()).or_default();
         of_group.push(gone);
@@ -207,11 +207,11 @@ impl SimulatedCluster {
                 ..MasterElectionState::default()
             };
             for member in members() {
-                let elected = ElectedBroker {
+                let elected = RegisteredBroker {
                     id: member.granted(),
                     address: member.identity.address.clone(),
                     alive: member.state == BrokerState::Up,
-                    ..ElectedBroker::default()
+                    ..RegisteredBroker::default()
                 };
                 if member.state == BrokerState::Up && member.stored + FETCHED >= end {
                     election.in_sync.push(elected);

@@ -1,7 +1,9 @@
 //! The inventory of a simulated cluster whose members have all been in use for a long time.
 
 use midships_client_kubernetes as kubernetes;
-use midships_client_kubernetes::inventory::{Change, Member, ReleaseInventory, Volume, Workload};
+use midships_client_kubernetes::inventory::{
+    ObservedClaim, ObservedPod, ObservedStatefulSet, ReleaseInventory, WorkloadChange,
+};
 
 use super::SimulatedCluster;
 
@@ -16,40 +18,44 @@ impl SimulatedCluster {
             let sets = sets
                 .into_iter()
                 .filter(|set| set.name != self.desired.controller_set());
-            inventory.workloads.extend(sets.map(|set| Workload {
-                set,
-                ..Workload::default()
-            }));
+            inventory
+                .workloads
+                .extend(sets.map(|set| ObservedStatefulSet {
+                    set,
+                    ..ObservedStatefulSet::default()
+                }));
         }
         if let kubernetes::Answer::Pods(pods) =
             self.ask_kubernetes(&kubernetes::Query::Pods { cluster: cluster() })
         {
-            inventory.members.extend(pods.into_iter().map(|pod| Member {
-                created: if pod.has_run {
-                    0
-                } else {
-                    midships_engine::simulation::BEGINNING
-                },
-                was_ready: pod.ready || pod.has_run,
-                pod,
-            }));
+            inventory
+                .members
+                .extend(pods.into_iter().map(|pod| ObservedPod {
+                    created: if pod.has_run {
+                        0
+                    } else {
+                        midships_engine::simulation::BEGINNING
+                    },
+                    was_ready: pod.ready || pod.has_run,
+                    pod,
+                }));
         }
         if let kubernetes::Answer::Claims(claims) =
             self.ask_kubernetes(&kubernetes::Query::Claims { cluster: cluster() })
         {
             inventory
                 .volumes
-                .extend(claims.into_iter().map(|claim| Volume {
+                .extend(claims.into_iter().map(|claim| ObservedClaim {
                     claim,
-                    ..Volume::default()
+                    ..ObservedClaim::default()
                 }));
         }
         inventory
     }
 
-    pub(super) fn change(&mut self, change: &Change) {
+    pub(super) fn change(&mut self, change: &WorkloadChange) {
         match change {
-            Change::OrphanPods(set) => {
+            WorkloadChange::OrphanPods(set) => {
                 self.removed.insert(set.name.clone());
             }
             _ => {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_rocketmq::{
-    ConsumeStatistics, ConsumerConnections, ProductVersion, QueueExtent, QueueProgress, Reply,
+    ConsumeStatistics, ConsumerConnections, ProductVersion, QueueOffsetRange, QueueProgress, Reply,
     Request, TimerMetrics, TopicStatistics,
 };
 use serde_json::Map;
@@ -137,7 +137,7 @@ impl Queues {
                 };
                 let queues = (0..found.read_queues.max(found.write_queues))
                     .filter(is_told)
-                    .map(|queue| QueueExtent {
+                    .map(|queue| QueueOffsetRange {
                         broker: broker.name.clone(),
                         topic: topic.clone(),
                         queue,

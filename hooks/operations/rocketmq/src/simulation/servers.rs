@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use midships_client_rocketmq::{BrokerGroup, ClusterInfo, ReplicationStatus, Reply, Request};
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 
 use super::{
@@ -23,8 +23,8 @@ impl SimulatedCluster {
         &mut self,
         address: &str,
         request: &Request,
-    ) -> Result<Answer, Unanswered> {
-        let silent = |why: &str| Unanswered {
+    ) -> Result<Answer, RequestFailure> {
+        let silent = |why: &str| RequestFailure {
             object: address.to_owned(),
             why: why.to_owned(),
         };

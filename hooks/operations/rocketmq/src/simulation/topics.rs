@@ -7,11 +7,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_rocketmq::{
-    BrokerGroup, ClusterInfo, ConsumerConnections, ProductVersion, QueueExtent, QueueRange, Reply,
-    Request, TimerMetrics, TopicConfiguration, TopicRoute, TopicStatistics,
+    BrokerGroup, ClusterInfo, ConsumerConnections, ProductVersion, QueueOffsetRange, Reply,
+    Request, TimerMetrics, TopicConfiguration, TopicQueueSettings, TopicRoute, TopicStatistics,
 };
 use midships_engine::simulation::{BEGINNING, Simulation};
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::CommandFault;
 use midships_model::desired::FORMAT;
 use midships_model::rocketmq::NameServerAddress;
@@ -89,7 +89,7 @@ const KNOWS_CLUSTERS: ProductVersion = ProductVersion(401);
 
 #[derive(Clone, Debug, Default)]
 struct SimulatedNameServer {
-    routes: BTreeMap<String, BTreeMap<String, QueueRange>>,
+    routes: BTreeMap<String, BTreeMap<String, TopicQueueSettings>>,
     values: BTreeMap<String, BTreeMap<String, String>>,
 }
 
@@ -111,7 +111,7 @@ struct SimulatedMaster {
 /// A client's cached routes.
 #[derive(Clone, Debug, Default)]
 struct CachedRoutes {
-    routes: BTreeMap<String, BTreeMap<String, QueueRange>>,
+    routes: BTreeMap<String, BTreeMap<String, TopicQueueSettings>>,
 }
 
 #[derive(Clone, Debug)]
@@ -142,11 +142,8 @@ pub struct TopicTransferSimulation {
     breach: Option<String>,
 }
 
-/// The former name of [`TopicTransferSimulation`].
-pub use self::TopicTransferSimulation as Topics;
-
-fn range(topic: &TopicConfiguration) -> QueueRange {
-    QueueRange {
+fn range(topic: &TopicConfiguration) -> TopicQueueSettings {
+    TopicQueueSettings {
         read_queues: topic.read_queues,
         write_queues: topic.write_queues,
         permission: topic.permission,
@@ -817,7 +814,7 @@ impl SimulatedMaster {
             let ends = self.ends.get(topic).and_then(|ends| ends.get(queue));
             ends.copied().unwrap_or_default()
         };
-        let queues = (0..found.read_queues.max(found.write_queues)).map(|queue| QueueExtent {
+        let queues = (0..found.read_queues.max(found.write_queues)).map(|queue| QueueOffsetRange {
             broker: self.identity.name.clone(),
             topic: topic.to_owned(),
             queue,
@@ -865,13 +862,13 @@ impl Simulation for TopicTransferSimulation {
     type Answer = Answer;
     type Command = Command;
 
-    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, RequestFailure> {
         self.advance(now);
         if let Query::Accounts(address) = query {
             return Ok(Answer::Accounts(self.accounts.table(address)));
         }
         let Query::Rocketmq { address, request } = query else {
-            return Err(Unanswered {
+            return Err(RequestFailure {
                 object: query.object(),
                 why: "nobody of this world runs on Kubernetes".to_owned(),
             });
@@ -906,7 +903,7 @@ impl Simulation for TopicTransferSimulation {
             return Ok(());
         }
         let Command::Rocketmq { address, request } = command else {
-            return Err(CommandFault::Declined(Unanswered {
+            return Err(CommandFault::Declined(RequestFailure {
                 object: format!("{command:?}"),
                 why: "nobody of this world runs on Kubernetes".to_owned(),
             }));

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use midships_client_kubernetes as kubernetes;
 use midships_client_kubernetes::growth::OrphanPermit;
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::CommandFault;
 
 use super::{
@@ -36,7 +36,7 @@ impl SimulatedCluster {
                 (*asked, *since) = (mebibytes, now);
                 Ok(())
             }
-            _ => Err(CommandFault::Declined(Unanswered {
+            _ => Err(CommandFault::Declined(RequestFailure {
                 object: format!("volume claim {name}"),
                 why: "cannot become smaller".to_owned(),
             })),
@@ -65,7 +65,7 @@ impl SimulatedCluster {
 
     pub(super) fn evict(&mut self, pod: &str, uid: &str) -> Result<(), CommandFault> {
         let declined = |why: &str| {
-            Err(CommandFault::Declined(Unanswered {
+            Err(CommandFault::Declined(RequestFailure {
                 object: format!("pod {pod}"),
                 why: why.to_owned(),
             }))

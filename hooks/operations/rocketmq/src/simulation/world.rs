@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use midships_client_rocketmq::{self as rocketmq, Reply};
 use midships_engine::simulation::Simulation;
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::CommandFault;
 
 use super::{
@@ -108,7 +108,7 @@ impl Simulation for SimulatedCluster {
     type Answer = Answer;
     type Command = Command;
 
-    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, RequestFailure> {
         self.advance(now);
         match query {
             Query::Kubernetes(query) => Ok(Answer::Kubernetes(self.ask_kubernetes(query))),

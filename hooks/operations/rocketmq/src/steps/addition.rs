@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_client_rocketmq::{
     ConsumerOffsets, ProductVersion, Request, TopicConfiguration, topic_list,
 };
-use midships_engine::step::{Problem, Unanswered, Verdict};
+use midships_engine::step::{Problem, RequestFailure, Verdict};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
@@ -242,7 +242,7 @@ fn objects(command: &Command) -> usize {
     }
 }
 
-type PendingCommands = Result<(Vec<Command>, &'static str), Unanswered>;
+type PendingCommands = Result<(Vec<Command>, &'static str), RequestFailure>;
 
 fn marks(
     addition: &ScaleOutCopy,
@@ -324,7 +324,7 @@ pub(crate) fn missing_users(
     addition: &ScaleOutCopy,
     target: &Broker,
     view: ObservationReader<'_>,
-) -> Result<Vec<Command>, Unanswered> {
+) -> Result<Vec<Command>, RequestFailure> {
     let (from, mut commands) = (addition.source.address.as_str(), Vec::new());
     for broker in user_stores(addition, target, view) {
         commands.extend(
@@ -340,7 +340,7 @@ fn missing(
     target: &Broker,
     stage: CopyStage,
     view: ObservationReader<'_>,
-) -> Result<Vec<Command>, Unanswered> {
+) -> Result<Vec<Command>, RequestFailure> {
     let source = &addition.source;
     let (from, to) = (version(source, view)?, version(target, view)?);
     let requests: Vec<Request> = match stage {
@@ -381,7 +381,7 @@ fn missing(
 pub(crate) fn version(
     broker: &Broker,
     view: ObservationReader<'_>,
-) -> Result<ProductVersion, Unanswered> {
+) -> Result<ProductVersion, RequestFailure> {
     let settings = view.settings(&broker.address)?;
     settings.check_master(broker)?;
     Ok(settings.version)
@@ -396,7 +396,7 @@ fn offsets_to_begin(
     addition: &ScaleOutCopy,
     target: &Broker,
     view: ObservationReader<'_>,
-) -> Result<Vec<Request>, Unanswered> {
+) -> Result<Vec<Request>, RequestFailure> {
     let offsets: &ConsumerOffsets = view.consumer_offsets(&addition.source.address)?;
     let found = view.consumer_offsets(&target.address)?;
     let groups = view.subscription_groups(&target.address)?;
@@ -435,7 +435,7 @@ fn offsets_to_begin(
 pub(crate) fn copied_topics<'a>(
     addition: &ScaleOutCopy,
     view: ObservationReader<'a>,
-) -> Result<Vec<&'a TopicConfiguration>, Unanswered> {
+) -> Result<Vec<&'a TopicConfiguration>, RequestFailure> {
     let ordered = names_in_order(addition, view)?;
     let fixed = metadata::static_topics(view.topic_table(&addition.source.address)?);
     let mut topics = user_topics(&addition.source, view)?;
@@ -453,7 +453,7 @@ pub(crate) fn copied_topics<'a>(
 fn names_in_order<'a>(
     addition: &ScaleOutCopy,
     view: ObservationReader<'a>,
-) -> Result<BTreeSet<&'a str>, Unanswered> {
+) -> Result<BTreeSet<&'a str>, RequestFailure> {
     let mut names = BTreeSet::new();
     for server in &addition.name_servers {
         let entries = view.key_values(server, ORDER_CONFIGURATION)?;
@@ -467,7 +467,7 @@ fn names_in_order<'a>(
 fn extended_order(
     addition: &ScaleOutCopy,
     view: ObservationReader<'_>,
-) -> Result<Result<Vec<Command>, Problem>, Unanswered> {
+) -> Result<Result<Vec<Command>, Problem>, RequestFailure> {
     let agreed = match agreed_order(addition, view)? {
         Ok(agreed) => agreed,
         Err(problem) => return Ok(Err(problem)),
@@ -504,7 +504,7 @@ fn extended_order(
 pub(crate) fn agreed_order(
     addition: &ScaleOutCopy,
     view: ObservationReader<'_>,
-) -> Result<Result<BTreeMap<String, String>, Problem>, Unanswered> {
+) -> Result<Result<BTreeMap<String, String>, Problem>, RequestFailure> {
     let mut agreed: BTreeMap<String, (String, &String)> = BTreeMap::new();
     for server in &addition.name_servers {
         for (topic, entry) in view.key_values(server, ORDER_CONFIGURATION)? {

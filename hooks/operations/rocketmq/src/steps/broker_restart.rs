@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use midships_client_kubernetes::Pod;
 use midships_client_rocketmq::Request;
 use midships_client_rocketmq::system::is_temporary;
-use midships_engine::step::{Memory, Moment, Problem, Progress, Unanswered, Verdict};
+use midships_engine::step::{Memory, Moment, Problem, Progress, RequestFailure, Verdict};
 use midships_operations_workloads::verdict::{act, wait, wait_with};
 use serde::{Deserialize, Serialize};
 
@@ -361,7 +361,7 @@ impl BrokerObservation<'_> {
     }
 
     /// The leading controller's address, and a ready, in-sync broker that remains, with its ID.
-    fn successor(&self) -> Result<Option<(&str, &Broker, i64)>, Unanswered> {
+    fn successor(&self) -> Result<Option<(&str, &Broker, i64)>, RequestFailure> {
         let (scene, broker, view) = (self.scene, self.broker, self.view);
         let (leader, election) = view.election(&scene.controllers, &broker.name)?;
         let pods = view.pods(&scene.cluster)?;
@@ -398,7 +398,7 @@ impl BrokerObservation<'_> {
 
     /// Finds a topic or consumer group that the future master lacks. Replicas on RocketMQ 5.3.2 to
     /// 5.4.0 briefly drop all of them each time they fetch the master's metadata.
-    fn unfetched(&self, successor: &Broker) -> Result<Option<String>, Unanswered> {
+    fn unfetched(&self, successor: &Broker) -> Result<Option<String>, RequestFailure> {
         let (view, own, other) = (self.view, &self.broker.address, &successor.address);
         let (topics, groups) = (
             view.topic_configurations(other)?,
@@ -490,7 +490,7 @@ impl BrokerObservation<'_> {
 
     /// The topics that are writable only on this master. The check is skipped for a read-only
     /// master, which passed it before it was made read-only.
-    fn written_only_at(&self, master: &Broker, open: bool) -> Result<Vec<String>, Unanswered> {
+    fn written_only_at(&self, master: &Broker, open: bool) -> Result<Vec<String>, RequestFailure> {
         if !open {
             return Ok(Vec::new());
         }
@@ -520,7 +520,7 @@ impl BrokerObservation<'_> {
         &self,
         master: &Broker,
         open: bool,
-    ) -> Result<Option<Verdict<Command>>, Unanswered> {
+    ) -> Result<Option<Verdict<Command>>, RequestFailure> {
         if open {
             let why = format!("making broker {} read-only", master.pod);
             return Ok(Some(act([close(self.scene, master)], why)));
@@ -542,7 +542,7 @@ impl BrokerObservation<'_> {
 
     /// Waits until every replica has caught up, because only the replicas can serve reads while the
     /// master is down.
-    fn replicas_behind(&self) -> Result<Option<Verdict<Command>>, Unanswered> {
+    fn replicas_behind(&self) -> Result<Option<Verdict<Command>>, RequestFailure> {
         let replicas = self
             .scene
             .brokers
@@ -569,7 +569,7 @@ impl BrokerObservation<'_> {
         &self,
         master: &Broker,
         replica: &Broker,
-    ) -> Result<Option<(String, Option<Progress>, Memory)>, Unanswered> {
+    ) -> Result<Option<(String, Option<Progress>, Memory)>, RequestFailure> {
         let there = self.view.log_end(&replica.address)?;
         let key = format!("goal of {}", replica.pod);
         let remembered = self.seen.memory.get(&key).copied();

@@ -1,6 +1,6 @@
 //! Deletes and annotates StatefulSets and PVCs. The reason for each deletion is verified again immediately before it.
 
-use midships_client_kubernetes::inventory::{Change, ReleaseInventory};
+use midships_client_kubernetes::inventory::{ReleaseInventory, WorkloadChange};
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Moment, Problem, Verdict};
 use midships_operations_workloads::verdict::wait;
@@ -53,7 +53,7 @@ fn change(
     cleanup: &ObjectCleanup,
     inventory: &ReleaseInventory,
     view: ObservationReader<'_>,
-) -> Result<Option<Change>, Problem> {
+) -> Result<Option<WorkloadChange>, Problem> {
     let set = |uid: &str| {
         inventory
             .workloads
@@ -72,14 +72,14 @@ fn change(
         ObjectCleanup::RecordUnused { uid, at } => {
             return Ok(volume(uid)
                 .filter(|found| found.unused_at != *at)
-                .map(|found| Change::SetUnused(found.claim.clone(), *at)));
+                .map(|found| WorkloadChange::SetUnused(found.claim.clone(), *at)));
         }
         ObjectCleanup::DeleteBlankClaim { uid } => {
             return Ok(volume(uid)
                 .filter(|found| found.is_blank)
-                .map(|found| Change::DeleteClaim(found.claim.clone())));
+                .map(|found| WorkloadChange::DeleteClaim(found.claim.clone())));
         }
-        ObjectCleanup::OrphanPods { uid } => return Ok(set(uid).map(Change::OrphanPods)),
+        ObjectCleanup::OrphanPods { uid } => return Ok(set(uid).map(WorkloadChange::OrphanPods)),
         ObjectCleanup::DeleteUnused { uid } => (
             set(uid),
             set(uid).is_some_and(|set| inventory.never_served(&set.name)),
@@ -99,7 +99,7 @@ fn change(
                 "{Upgrade} with values that keep it, then remove it in a second upgrade"
             ),
         }),
-        found => Ok(found.map(Change::DeleteSet)),
+        found => Ok(found.map(WorkloadChange::DeleteSet)),
     }
 }
 
@@ -129,13 +129,14 @@ impl StepBehavior for CleanupStep<'_> {
             .iter()
             .map(|cleanup| change(cleanup, inventory, view))
             .collect();
-        let mut changes: Vec<Change> = match changes {
+        let mut changes: Vec<WorkloadChange> = match changes {
             Ok(changes) => changes.into_iter().flatten().collect(),
             Err(problem) => return Ok(Verdict::Fail(problem)),
         };
         // Delete PVCs only after all other changes are done, because a StatefulSet that still
         // exists would recreate the PVC of a Pending pod.
-        let deletes_claim = |change: &Change| matches!(change, Change::DeleteClaim(_));
+        let deletes_claim =
+            |change: &WorkloadChange| matches!(change, WorkloadChange::DeleteClaim(_));
         if !changes.iter().all(deletes_claim) {
             changes.retain(|change| !deletes_claim(change));
         }

@@ -1,13 +1,13 @@
 //! The trait that every step implements.
 
-use midships_engine::step::{Limits, Unanswered, Verdict};
+use midships_engine::step::{Limits, RequestFailure, Verdict};
 
 use crate::query::Observation;
 use crate::view::ObservationReader;
 use crate::vocabulary::{Command, Query};
 
 /// A verdict, or the query whose response the step waits for.
-pub(crate) type Assessment = Result<Verdict<Command>, Unanswered>;
+pub(crate) type Assessment = Result<Verdict<Command>, RequestFailure>;
 
 /// A condition that a step establishes. The engine's `Step` trait documents the contract.
 pub(crate) trait StepBehavior {

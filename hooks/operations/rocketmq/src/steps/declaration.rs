@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_client_rocketmq::{
     ProductVersion, Request, SubscriptionGroup, TopicConfiguration, topic_list,
 };
-use midships_engine::step::{Limits, Unanswered};
+use midships_engine::step::{Limits, RequestFailure};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_model::rocketmq::topics::{
     ConsumerGroup, DEFAULT_QUEUES, MessageType, Permission, Topic,
@@ -81,7 +81,10 @@ impl StepBehavior for TopicAndGroupDeclarations {
 
 impl TopicAndGroupDeclarations {
     /// The next commands; none once everything is as declared.
-    pub(crate) fn commands(&self, view: ObservationReader<'_>) -> Result<Vec<Command>, Unanswered> {
+    pub(crate) fn commands(
+        &self,
+        view: ObservationReader<'_>,
+    ) -> Result<Vec<Command>, RequestFailure> {
         let scene = self.scene.as_seen(view);
         let masters = masters(&scene, view)?;
         // Write a new ordered topic's queue list to the name servers first. It records the topic's
@@ -127,7 +130,7 @@ impl TopicAndGroupDeclarations {
     pub(crate) fn remapped(
         &self,
         view: ObservationReader<'_>,
-    ) -> Result<Option<(&Topic, OrderedTopicQueueList)>, Unanswered> {
+    ) -> Result<Option<(&Topic, OrderedTopicQueueList)>, RequestFailure> {
         let scene = self.scene.as_seen(view);
         let masters = masters(&scene, view)?;
         for topic in &self.declared.topics {
@@ -153,7 +156,7 @@ impl TopicAndGroupDeclarations {
         namespace: &str,
         topic: &Topic,
         view: ObservationReader<'a>,
-    ) -> Result<Option<&'a str>, Unanswered> {
+    ) -> Result<Option<&'a str>, RequestFailure> {
         let mut values = Vec::new();
         for server in &self.scene.name_servers {
             values.extend(view.key_values(server, namespace)?.get(&topic.name));
@@ -200,7 +203,7 @@ impl TopicAndGroupDeclarations {
         topic: &Topic,
         layout: &OrderedTopicQueueList,
         view: ObservationReader<'_>,
-    ) -> Result<Vec<Command>, Unanswered> {
+    ) -> Result<Vec<Command>, RequestFailure> {
         let mut commands = Vec::new();
         for server in &self.scene.name_servers {
             let held = view
@@ -224,9 +227,9 @@ impl TopicAndGroupDeclarations {
 fn masters<'a>(
     scene: &'a PlanContext,
     view: ObservationReader<'a>,
-) -> Result<Vec<ObservedMaster<'a>>, Unanswered> {
+) -> Result<Vec<ObservedMaster<'a>>, RequestFailure> {
     if let Some(group) = without_one_master(&scene.brokers.iter()) {
-        return Err(Unanswered {
+        return Err(RequestFailure {
             object: format!("group {group}"),
             why: "it has no master, or more than one".to_owned(),
         });
@@ -279,7 +282,7 @@ impl ObservedMaster<'_> {
         queues: u32,
         masters: &[ObservedMaster<'_>],
         view: ObservationReader<'_>,
-    ) -> Result<Vec<Request>, Unanswered> {
+    ) -> Result<Vec<Request>, RequestFailure> {
         let name = &declared.name;
         let found = self.topics.get(name);
         let base = found.or_else(|| masters.iter().find_map(|master| master.topics.get(name)));

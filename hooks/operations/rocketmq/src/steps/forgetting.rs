@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_rocketmq::Request;
-use midships_engine::step::{Problem, Unanswered, Verdict};
+use midships_engine::step::{Problem, RequestFailure, Verdict};
 use serde::{Deserialize, Serialize};
 
 use super::condition::{Assessment, StepBehavior};
@@ -51,7 +51,7 @@ fn forgetting(
     group: &str,
     ids: &BTreeSet<i64>,
     view: ObservationReader<'_>,
-) -> Result<Result<Option<Command>, Problem>, Unanswered> {
+) -> Result<Result<Option<Command>, Problem>, RequestFailure> {
     let (leader, election) = view.leader(&gone.controllers, group)?;
     let Some(election) = election else {
         return Ok(Ok(None));

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use midships_client_rocketmq::Request;
-use midships_engine::step::{Problem, Unanswered, Verdict};
+use midships_engine::step::{Problem, RequestFailure, Verdict};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_operations_workloads::verdict::{act, wait};
 
@@ -35,7 +35,7 @@ pub fn agreed(
     sources: &[String],
     namespace: &str,
     view: ObservationReader<'_>,
-) -> Result<Result<BTreeMap<String, String>, Problem>, Unanswered> {
+) -> Result<Result<BTreeMap<String, String>, Problem>, RequestFailure> {
     let mut agreed: BTreeMap<String, (String, String)> = BTreeMap::new();
     for source in sources {
         for (key, value) in view.key_values(source, namespace)? {
@@ -121,7 +121,7 @@ impl CopyKeyValuesStep<'_> {
         namespace: &str,
         view: ObservationReader<'_>,
     ) -> Result<Vec<Command>, Box<Verdict<Command>>> {
-        let silent = |unanswered: Unanswered| {
+        let silent = |unanswered: RequestFailure| {
             Box::new(wait(format!(
                 "name server {}: {}",
                 unanswered.object, unanswered.why

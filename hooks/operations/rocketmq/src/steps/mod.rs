@@ -21,9 +21,9 @@ mod turning;
 mod verdicts;
 mod volumes;
 
-use midships_client_kubernetes::growth::GrownClaim;
-use midships_client_kubernetes::pinning::Policy;
-use midships_engine::step::{Direction, Limits, Step, Unanswered, Verdict};
+use midships_client_kubernetes::growth::DesiredClaimSize;
+use midships_client_kubernetes::pinning::NodePinningPolicy;
+use midships_engine::step::{Direction, Limits, RequestFailure, Step, Verdict};
 use midships_operations_workloads::steps;
 use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
@@ -31,55 +31,19 @@ use serde::{Deserialize, Serialize};
 use self::condition::StepBehavior;
 use crate::desired::{Broker, DesiredRelease};
 pub use crate::losses::ScaleInSafeguards;
-/// The former name of [`ScaleInSafeguards`].
-pub use crate::losses::ScaleInSafeguards as Safeguards;
 use crate::query::Observation;
-/// The former name of [`NameServerRestart`].
-pub use crate::restart_targets::NameServerRestart as NameServerRenewal;
-/// The former name of [`ServerKind`].
-pub use crate::restart_targets::ServerKind as Server;
-/// The former name of [`UnresponsivePod`].
-pub use crate::restart_targets::UnresponsivePod as Silent;
 pub use crate::restart_targets::{NameServerRestart, ServerKind, UnresponsivePod};
 pub use crate::scene::PlanContext;
-/// The former name of [`PlanContext`].
-pub use crate::scene::PlanContext as Scene;
 use crate::view::ObservationReader;
 use crate::vocabulary::{Answer, Command, Query};
-/// The former name of [`ScaleOutCopy`].
-pub use addition::ScaleOutCopy as Addition;
-/// The former name of [`ScaleOutStepKind`].
-pub use addition::ScaleOutStepKind as AdditionPart;
 pub use addition::{ScaleOutCopy, ScaleOutStepKind};
 pub use broker_restart::RestartReason;
-/// The former name of [`RestartReason`].
-pub use broker_restart::RestartReason as Reason;
 pub use cleanup::ObjectCleanup;
-/// The former name of [`ObjectCleanup`].
-pub use cleanup::ObjectCleanup as Cleanup;
 pub use declaration::TopicAndGroupDeclarations;
-/// The former name of [`TopicAndGroupDeclarations`].
-pub use declaration::TopicAndGroupDeclarations as Declaration;
 pub use forgetting::DeletedBrokers;
-/// The former name of [`DeletedBrokers`].
-pub use forgetting::DeletedBrokers as Gone;
 pub use lists::BrokerNameServers;
-/// The former name of [`BrokerNameServers`].
-pub use lists::BrokerNameServers as ToldBroker;
-/// The former name of [`BrokerRemoval`].
-pub use removal::BrokerRemoval as Removal;
-/// The former name of [`ScaleInStepKind`].
-pub use removal::ScaleInStepKind as RemovalPart;
-/// The former name of [`ShortenedOrderEntry`].
-pub use removal::ShortenedOrderEntry as ShortenedEntry;
 pub use removal::{BrokerRemoval, ScaleInStepKind, ShortenedOrderEntry};
 pub use settings::BrokerSettingsChange;
-/// The former name of [`BrokerSettingsChange`].
-pub use settings::BrokerSettingsChange as SetBroker;
-/// The former name of [`TopicTransferPlan`].
-pub use transfer::TopicTransferPlan as Transfer;
-/// The former name of [`TransferStepKind`].
-pub use transfer::TransferStepKind as TransferPart;
 pub use transfer::{TopicTransferPlan, TransferStepKind};
 
 steps! {
@@ -195,7 +159,7 @@ steps! {
             /// The cluster: the release's full name.
             cluster: String,
             /// The PVCs with their new sizes.
-            claims: Vec<GrownClaim>,
+            claims: Vec<DesiredClaimSize>,
         } as "claims_grown" => &volumes::ExpandPvcsStep { cluster, claims },
         /// A StatefulSet with the old volume size is deleted, orphaning its pods, so that Helm can
         /// recreate it.
@@ -213,7 +177,7 @@ steps! {
             /// The release's full name.
             cluster: String,
             /// The StatefulSet and how it is pinned.
-            policy: Policy,
+            policy: NodePinningPolicy,
         } as format!("pods_pinned/{}", policy.set) => &placement::PinPodsToNodesStep { cluster, policy },
         /// StatefulSets and PVCs that a failed revision left are cleaned up.
         CleanedUp {
@@ -273,7 +237,7 @@ impl Step for RocketmqStep {
             Direction::Doing => step.assess(seen),
             Direction::Undoing => step.undo(seen),
         })
-        .unwrap_or_else(|Unanswered { object, why }| wait(format!("{object}: {why}")))
+        .unwrap_or_else(|RequestFailure { object, why }| wait(format!("{object}: {why}")))
     }
 
     fn undoable(&self) -> bool {

@@ -1,9 +1,9 @@
 //! Restarts one name server while the others list every broker.
 
 use midships_client_kubernetes::DataVolume;
-use midships_client_kubernetes::pinning::Policy;
+use midships_client_kubernetes::pinning::NodePinningPolicy;
 use midships_engine::step::Verdict;
-use midships_operations_workloads::restart::{self, Stage};
+use midships_operations_workloads::restart::{self, RestartStage};
 use midships_operations_workloads::verdict::{remembering, wait};
 
 use super::condition::{Assessment, StepBehavior};
@@ -63,7 +63,7 @@ impl StepBehavior for RestartNameServerStep<'_> {
             pods,
             view.stateful_sets(cluster)?,
         )?;
-        if let Stage::Outdated(pod) = stage {
+        if let RestartStage::Outdated(pod) = stage {
             let why = format!("name server {} is on an outdated revision", pod.name);
             // Before the restart, copy this name server's key-value configuration to the others,
             // which may have lost theirs in their own restarts.
@@ -84,7 +84,7 @@ impl StepBehavior for RestartNameServerStep<'_> {
             }
             return Ok(evicting(guard::clear_name_server(renewal, pod, seen), why));
         }
-        if stage != Stage::Ready {
+        if stage != RestartStage::Ready {
             return Ok(wait(view.describe_pod(cluster, &renewal.pod)));
         }
         let info = view.cluster_info(&renewal.address)?;
@@ -129,12 +129,14 @@ impl StepBehavior for RestartNameServerStep<'_> {
 
 /// The policy that returns a name server's pod to the node with its HostPath data. It is needed
 /// because the new pod may be scheduled on another name server's node.
-fn pinning(renewal: &NameServerRestart, view: ObservationReader<'_>) -> Option<Policy> {
+fn pinning(renewal: &NameServerRestart, view: ObservationReader<'_>) -> Option<NodePinningPolicy> {
     let sets = view.stateful_sets(&renewal.cluster).ok()?;
     let set = sets.iter().find(|set| set.name == renewal.stateful_set)?;
-    (set.replicas > 1 && matches!(set.data, DataVolume::HostPath { .. })).then(|| Policy {
-        set: set.name.clone(),
-        replicas: set.replicas,
-        ..Policy::default()
+    (set.replicas > 1 && matches!(set.data, DataVolume::HostPath { .. })).then(|| {
+        NodePinningPolicy {
+            set: set.name.clone(),
+            replicas: set.replicas,
+            ..NodePinningPolicy::default()
+        }
     })
 }

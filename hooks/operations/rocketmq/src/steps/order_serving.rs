@@ -5,7 +5,7 @@
 //! different settings would give producers different queue lists.
 
 use midships_client_rocketmq::Request;
-use midships_engine::step::Unanswered;
+use midships_engine::step::RequestFailure;
 use midships_model::rocketmq::name_server_settings::SERVE_ORDER;
 
 use super::condition::{Assessment, StepBehavior};
@@ -36,7 +36,7 @@ pub(crate) fn queries(name_servers: &[String]) -> Vec<Query> {
 pub(crate) fn commands(
     name_servers: &[String],
     view: ObservationReader<'_>,
-) -> Result<Vec<Command>, Unanswered> {
+) -> Result<Vec<Command>, RequestFailure> {
     let mut commands = Vec::new();
     for server in name_servers {
         let current = view.name_server_settings(server)?.get(SERVE_ORDER);

@@ -1,6 +1,6 @@
 //! A StatefulSet with HostPath volumes is pinned to the nodes that hold its data.
 
-use midships_client_kubernetes::pinning::{self, Policy};
+use midships_client_kubernetes::pinning::{self, NodePinningPolicy};
 use midships_engine::step::Verdict;
 use midships_operations_workloads::verdict::wait;
 
@@ -12,7 +12,7 @@ use crate::vocabulary::{Command, Query};
 /// Pins the pods of one StatefulSet.
 pub(crate) struct PinPodsToNodesStep<'a> {
     pub cluster: &'a str,
-    pub policy: &'a Policy,
+    pub policy: &'a NodePinningPolicy,
 }
 
 impl StepBehavior for PinPodsToNodesStep<'_> {

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use midships_client_rocketmq::Request;
-use midships_engine::step::{Limits, Memory, Problem, Progress, Unanswered, Verdict};
+use midships_engine::step::{Limits, Memory, Problem, Progress, RequestFailure, Verdict};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
@@ -320,7 +320,7 @@ fn unmarking(master: &Broker, mark: &str) -> Command {
 fn obstacle(
     removal: &BrokerRemoval,
     view: ObservationReader<'_>,
-) -> Result<Option<Problem>, Unanswered> {
+) -> Result<Option<Problem>, RequestFailure> {
     for master in &removal.masters {
         let settings = view.settings(&master.address)?;
         if let Err(unanswered) = settings.check_master(master) {

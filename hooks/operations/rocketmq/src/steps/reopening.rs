@@ -1,6 +1,6 @@
 //! A master that stays read-only although nothing is restarting or removing it becomes writable again.
 
-use midships_engine::step::{Unanswered, Verdict};
+use midships_engine::step::{RequestFailure, Verdict};
 use midships_operations_workloads::verdict::{act, wait};
 
 use super::condition::{Assessment, StepBehavior};
@@ -46,7 +46,7 @@ pub(crate) fn queries(broker: &Broker) -> Vec<Query> {
 pub(crate) fn is_left_read_only(
     broker: &Broker,
     view: ObservationReader<'_>,
-) -> Result<bool, Unanswered> {
+) -> Result<bool, RequestFailure> {
     let pods = view.pods(broker.release())?;
     if !pods
         .iter()

@@ -1,6 +1,6 @@
 //! Expands PVCs, and deletes StatefulSets so that Helm can recreate them with the new size.
 
-use midships_client_kubernetes::growth::GrownClaim;
+use midships_client_kubernetes::growth::DesiredClaimSize;
 use midships_client_kubernetes::inventory::ReleaseInventory;
 use midships_engine::step::Verdict;
 use midships_operations_workloads::verdict::{self, wait};
@@ -15,7 +15,7 @@ use crate::vocabulary::{Command, Query};
 /// Raises the storage requests of PVCs, and waits until the volumes have grown.
 pub(crate) struct ExpandPvcsStep<'a> {
     pub cluster: &'a str,
-    pub claims: &'a [GrownClaim],
+    pub claims: &'a [DesiredClaimSize],
 }
 
 impl StepBehavior for ExpandPvcsStep<'_> {
@@ -89,7 +89,7 @@ fn only_lacks_failing_pods(inventory: &ReleaseInventory, set: &str, mebibytes: u
             .member(&pod)
             .is_some_and(|found| found.pod.ready && !found.pod.terminating);
         let is_grown = inventory.volume(&pod).is_none_or(|found| {
-            found.is_blank || GrownClaim::of(&pod, mebibytes).is_there(&found.claim)
+            found.is_blank || DesiredClaimSize::of(&pod, mebibytes).is_there(&found.claim)
         });
         is_grown && (is_ready || inventory.is_failing(&pod))
     };

@@ -1,6 +1,6 @@
 //! The results with which planning ends without a transfer.
 
-use midships_engine::step::{PlanningOutcome, Problem, Unanswered};
+use midships_engine::step::{PlanningOutcome, Problem, RequestFailure};
 
 use crate::steps::RocketmqStep;
 use crate::survey::wait_for_unresponsive;
@@ -13,8 +13,8 @@ pub(super) struct EarlyPlanningOutcome(pub(super) Box<PlanningOutcome<RocketmqSt
 
 pub(super) type CheckResult<T> = Result<T, EarlyPlanningOutcome>;
 
-impl From<Unanswered> for EarlyPlanningOutcome {
-    fn from(unanswered: Unanswered) -> Self {
+impl From<RequestFailure> for EarlyPlanningOutcome {
+    fn from(unanswered: RequestFailure) -> Self {
         Self(Box::new(wait_for_unresponsive(
             &unanswered.object,
             &unanswered.why,

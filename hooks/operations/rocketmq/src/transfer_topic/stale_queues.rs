@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_engine::step::Unanswered;
+use midships_engine::step::RequestFailure;
 
 use super::wish::TransferRequest;
 use crate::desired::Broker;
@@ -46,7 +46,7 @@ pub(super) fn target_queues<'a>(
     source: &[&Broker],
     target: &'a [Broker],
     view: ObservationReader<'a>,
-) -> Result<Vec<TargetQueue<'a>>, Unanswered> {
+) -> Result<Vec<TargetQueue<'a>>, RequestFailure> {
     let mut counts = BTreeMap::new();
     for master in source {
         let topics = view.topic_configurations(&master.address)?;
@@ -82,7 +82,7 @@ pub(super) fn target_queues<'a>(
 pub(super) fn stale(
     queues: &[TargetQueue<'_>],
     view: ObservationReader<'_>,
-) -> Result<Vec<String>, Unanswered> {
+) -> Result<Vec<String>, RequestFailure> {
     let mut found = BTreeSet::new();
     for queue in queues {
         let [own, of_master] = queue.queries().map(|query| view.offset(&query));

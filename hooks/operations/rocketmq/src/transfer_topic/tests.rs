@@ -6,7 +6,7 @@ use midships_client_rocketmq::TopicConfiguration;
 use midships_engine::journal::{Journal, PlanOutcome};
 use midships_engine::runner::{self, Outcome, PlanningTime};
 use midships_engine::simulation::{Fault, SharedState, SimulatedWorld, Simulation, locked};
-use midships_engine::step::{Memory, Operation, PlanningOutcome, Responses, Step, Unanswered};
+use midships_engine::step::{Memory, Operation, PlanningOutcome, RequestFailure, Responses, Step};
 use midships_engine::world::RunnerIo;
 use midships_model::rocketmq_topic_transfer::{
     BroadcastConsumerPolicy, OrderedTopicPolicy, PendingMessagePolicy, SourceTopicPolicy, Values,
@@ -83,7 +83,7 @@ fn planned_without(
     for _ in 0..operation.limits().rounds {
         for query in operation.observe(&seen) {
             let answer = match &query {
-                Query::Rocketmq { address, .. } if address == silent => Err(Unanswered {
+                Query::Rocketmq { address, .. } if address == silent => Err(RequestFailure {
                     object: address.clone(),
                     why: "timed out".to_owned(),
                 }),

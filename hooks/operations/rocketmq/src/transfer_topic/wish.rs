@@ -49,9 +49,6 @@ pub struct TransferRequest {
     pub digest: String,
 }
 
-/// The former name of [`TransferRequest`].
-pub use self::TransferRequest as Wish;
-
 /// A filter that selects the broker groups of one side of a transfer.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct BrokerGroupFilter {
@@ -64,9 +61,6 @@ pub struct BrokerGroupFilter {
     /// If not empty, selects only the groups with these names.
     pub groups: Vec<String>,
 }
-
-/// The former name of [`BrokerGroupFilter`].
-pub use self::BrokerGroupFilter as Selection;
 
 impl BrokerGroupFilter {
     /// Resolves the values of one side.

@@ -9,9 +9,9 @@ use midships_engine::runner;
 use midships_engine::simulation::{
     Fault, SharedState, SharedStateHandle, SimulatedWorld, Simulation, locked,
 };
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, RunnerIo, StoreFault, StoredJournal,
+    CommandFault, CommandPermit, Interrupted, LeaseRecord, RunnerIo, StoreFault, StoredJournal,
 };
 use midships_operations_rocketmq::change_name_servers::ChangeNameServers;
 use midships_operations_rocketmq::simulation::SimulatedCluster;
@@ -192,11 +192,15 @@ impl RunnerIo for Bare<'_> {
     fn ask(
         &mut self,
         queries: &[Self::Query],
-    ) -> Result<Vec<Result<Self::Answer, Unanswered>>, Interrupted> {
+    ) -> Result<Vec<Result<Self::Answer, RequestFailure>>, Interrupted> {
         self.0.ask(queries)
     }
 
-    fn perform(&mut self, command: &Self::Command, _permit: &Permit) -> Result<(), CommandFault> {
+    fn perform(
+        &mut self,
+        command: &Self::Command,
+        _permit: &CommandPermit,
+    ) -> Result<(), CommandFault> {
         panic!("nothing may be commanded without a lease: {command:?}")
     }
 

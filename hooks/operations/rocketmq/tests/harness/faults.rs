@@ -7,16 +7,16 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
-use midships_client_rocketmq::recording::Wire;
+use midships_client_rocketmq::recording::RecordedFrame;
 use midships_client_rocketmq::{Frame, Reply, Request, decode};
 use midships_engine::report::{Outcome, ProgressMessage};
 use midships_engine::runner;
 use midships_engine::simulation::{
     SharedState, SharedStateHandle, SimulatedWorld, Simulation, locked,
 };
-use midships_engine::step::{Moment, Operation, Unanswered};
+use midships_engine::step::{Moment, Operation, RequestFailure};
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, RunnerIo, StoreFault, StoredJournal,
+    CommandFault, CommandPermit, Interrupted, LeaseRecord, RunnerIo, StoreFault, StoredJournal,
 };
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_operations_rocketmq::steps::RocketmqStep;
@@ -62,9 +62,9 @@ impl Fault {
     ];
 
     /// What the client makes of it in place of an answer, if it is such a fault.
-    fn unanswered(self, address: &str, request: &Request) -> Option<Unanswered> {
+    fn unanswered(self, address: &str, request: &Request) -> Option<RequestFailure> {
         let recorded = |text| {
-            let wire: Wire = serde_json::from_str(text).unwrap();
+            let wire: RecordedFrame = serde_json::from_str(text).unwrap();
             let frame = Frame::from_bytes(&wire.to_bytes().unwrap()).unwrap();
             decode(request, &frame).unwrap_err().to_string()
         };
@@ -75,7 +75,7 @@ impl Fault {
             Self::OldAddress | Self::KeysLost => return None,
         };
         let object = address.to_owned();
-        Some(Unanswered { object, why })
+        Some(RequestFailure { object, why })
     }
 }
 
@@ -173,7 +173,7 @@ impl<S: Rocketmq> Faulty<'_, S> {
 }
 
 /// The address at which an answer lists its first broker, if it is a list of brokers or a route.
-fn first_listed(answer: &mut Result<Answer, Unanswered>) -> Option<&mut String> {
+fn first_listed(answer: &mut Result<Answer, RequestFailure>) -> Option<&mut String> {
     let Ok(Answer::Rocketmq(answer)) = answer else {
         return None;
     };
@@ -190,7 +190,10 @@ impl<S: Rocketmq> RunnerIo for Faulty<'_, S> {
     type Answer = Answer;
     type Command = Command;
 
-    fn ask(&mut self, queries: &[Query]) -> Result<Vec<Result<Answer, Unanswered>>, Interrupted> {
+    fn ask(
+        &mut self,
+        queries: &[Query],
+    ) -> Result<Vec<Result<Answer, RequestFailure>>, Interrupted> {
         let mut answers = self.world.ask(queries)?;
         let now = self.now();
         let lasting = self
@@ -215,7 +218,7 @@ impl<S: Rocketmq> RunnerIo for Faulty<'_, S> {
         Ok(answers)
     }
 
-    fn perform(&mut self, command: &Command, permit: &Permit) -> Result<(), CommandFault> {
+    fn perform(&mut self, command: &Command, permit: &CommandPermit) -> Result<(), CommandFault> {
         if let Command::Rocketmq { address, request } = command {
             assert_ne!(
                 address, OLD_ADDRESS,

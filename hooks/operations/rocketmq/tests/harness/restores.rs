@@ -8,12 +8,12 @@ use midships_engine::harness::{Scenario, exercise};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_engine::simulation::{SharedState, SimulatedWorld, Simulation, locked};
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::CommandFault;
 use midships_model::rocketmq::Values;
 use midships_operations_rocketmq::restore_masters::RestoreMasters;
 use midships_operations_rocketmq::restore_masters::vocabulary::{
-    Answer, Command, Query, SourceReplica, UnreadyMaster,
+    Command, Query, RestoreQueryAnswer, SourceReplica, UnreadyMaster,
 };
 use midships_operations_rocketmq::{Broker, DesiredRelease, Phase};
 use serde_json::json;
@@ -90,12 +90,12 @@ impl Group {
         }
     }
 
-    fn store(&self, broker: &Broker) -> Result<&Store, Unanswered> {
+    fn store(&self, broker: &Broker) -> Result<&Store, RequestFailure> {
         let found = self
             .stores
             .get(&broker.pod)
             .filter(|_| self.down != Some(&broker.pod));
-        found.ok_or_else(|| Unanswered {
+        found.ok_or_else(|| RequestFailure {
             object: broker.pod.clone(),
             why: "connection refused".to_owned(),
         })
@@ -112,12 +112,12 @@ impl Group {
 
 impl Simulation for Group {
     type Query = Query;
-    type Answer = Answer;
+    type Answer = RestoreQueryAnswer;
     type Command = Command;
 
-    fn ask(&mut self, _: Moment, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(&mut self, _: Moment, query: &Query) -> Result<RestoreQueryAnswer, RequestFailure> {
         if self.unanswered.as_ref() == Some(query) {
-            return Err(Unanswered {
+            return Err(RequestFailure {
                 object: "query".to_owned(),
                 why: "timed out".to_owned(),
             });
@@ -130,25 +130,27 @@ impl Simulation for Group {
                     pod: pod.to_owned(),
                     has_new_volume: true,
                 };
-                Answer::Unready(pods.filter(|pod| is_empty(pod)).map(unready).collect())
+                RestoreQueryAnswer::Unready(pods.filter(|pod| is_empty(pod)).map(unready).collect())
             }
             // The first master drops a damaged record that its replica still counts.
             Query::LogEnd(broker) if self.second_master.is_some() && broker.pod == MASTER => {
-                Answer::LogEnd(self.store(broker)?.log_end - 1)
+                RestoreQueryAnswer::LogEnd(self.store(broker)?.log_end - 1)
             }
             Query::LogEnd(broker) => match (self.store(broker)?.log_end, self.diverged) {
                 (log_end @ 1.., Some((pod, bytes))) if pod == broker.pod => {
-                    Answer::Unreadable { log_end, bytes }
+                    RestoreQueryAnswer::Unreadable { log_end, bytes }
                 }
                 (log_end, _) => match self.partial.filter(|_| broker.pod == AHEAD) {
-                    Some(log_start) => Answer::Partial { log_start, log_end },
-                    None => Answer::LogEnd(log_end),
+                    Some(log_start) => RestoreQueryAnswer::Partial { log_start, log_end },
+                    None => RestoreQueryAnswer::LogEnd(log_end),
                 },
             },
-            Query::IsEmpty(master) => Answer::IsEmpty(is_empty(&master.pod)),
-            Query::Parts(broker) => Answer::Parts(self.store(broker)?.parts.clone()),
-            Query::Staged(_, source) => Answer::Parts(self.staged(source)),
-            Query::UnsyncedTopics(broker) => Answer::Topics(self.store(broker)?.topics.clone()),
+            Query::IsEmpty(master) => RestoreQueryAnswer::IsEmpty(is_empty(&master.pod)),
+            Query::Parts(broker) => RestoreQueryAnswer::Parts(self.store(broker)?.parts.clone()),
+            Query::Staged(_, source) => RestoreQueryAnswer::Parts(self.staged(source)),
+            Query::UnsyncedTopics(broker) => {
+                RestoreQueryAnswer::Topics(self.store(broker)?.topics.clone())
+            }
         })
     }
 

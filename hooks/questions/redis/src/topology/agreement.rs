@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_answers::Problem;
-use midships_client_redis::{Health, NodeId, Nodes, Role, Slot, Slots};
+use midships_client_redis::{ClusterNodes, Health, NodeId, Role, Slot, Slots};
 
 use crate::landscape::{
     DiscoveredServer, DiscoveredTopology, address, address_in, display_address, ranges,
@@ -56,8 +56,8 @@ fn name(names: &BTreeMap<&NodeId, String>, id: &NodeId) -> String {
 
 /// Describes the slots whose owner in `view` differs from the majority view.
 fn differences_of_slots(
-    reference: &Nodes,
-    view: &Nodes,
+    reference: &ClusterNodes,
+    view: &ClusterNodes,
     names: &BTreeMap<&NodeId, String>,
 ) -> Vec<String> {
     let (most, mine) = (by_slot(reference), by_slot(view));
@@ -78,7 +78,7 @@ fn differences_of_slots(
         .collect()
 }
 
-fn by_slot(view: &Nodes) -> BTreeMap<Slot, &NodeId> {
+fn by_slot(view: &ClusterNodes) -> BTreeMap<Slot, &NodeId> {
     let owners = view.owners().into_iter();
     owners
         .flat_map(|(id, slots)| slots.iter().map(move |slot| (slot, id)).collect::<Vec<_>>())
@@ -88,7 +88,7 @@ fn by_slot(view: &Nodes) -> BTreeMap<Slot, &NodeId> {
 /// Describes the nodes that `view` lacks, or lists with another role than they report themselves.
 fn differences_of_nodes(
     landscape: &DiscoveredTopology,
-    view: &Nodes,
+    view: &ClusterNodes,
     names: &BTreeMap<&NodeId, String>,
 ) -> Vec<String> {
     let mut whys = Vec::new();
@@ -123,7 +123,7 @@ fn role(role: &Role, names: &BTreeMap<&NodeId, String>) -> String {
 /// The nodes that other nodes flag as failing.
 fn failures(landscape: &DiscoveredTopology, names: &BTreeMap<&NodeId, String>) -> Vec<Problem> {
     let mut said: BTreeMap<(&NodeId, Health), usize> = BTreeMap::new();
-    let views: Vec<&Nodes> = landscape.views().collect();
+    let views: Vec<&ClusterNodes> = landscape.views().collect();
     for node in views.iter().flat_map(|view| view.all()) {
         *said.entry((&node.id, node.health)).or_default() += 1;
     }

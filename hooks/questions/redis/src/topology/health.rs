@@ -1,7 +1,7 @@
 //! Determines the state and the problems of individual servers.
 
 use midships_answers::{Problem, ProblemKind};
-use midships_client_redis::{Health, Information, Migration, Nodes};
+use midships_client_redis::{ClusterNodes, Health, InfoFields, MigrationDirection};
 
 use crate::figures;
 use crate::landscape::{DiscoveredServer, DiscoveredTopology, address, display_address};
@@ -31,7 +31,7 @@ pub(super) fn state(landscape: &DiscoveredTopology, server: &Server) -> State {
 fn state_from_peers(landscape: &DiscoveredTopology, id: &str) -> Option<State> {
     let views = landscape.views();
     let said: Vec<Health> = views
-        .flat_map(Nodes::all)
+        .flat_map(ClusterNodes::all)
         .filter(|node| node.id.as_str() == id)
         .map(|node| node.health)
         .collect();
@@ -136,7 +136,7 @@ fn self_reported_problems(found: &DiscoveredServer) -> Vec<Problem> {
 }
 
 /// Describes failed RDB and AOF writes. By default, a server then rejects writes.
-fn persistence_failures(information: &Information) -> Vec<String> {
+fn persistence_failures(information: &InfoFields) -> Vec<String> {
     let mut whys = Vec::new();
     for (name, what) in [
         ("rdb_last_bgsave_status", "RDB save"),
@@ -153,13 +153,13 @@ fn persistence_failures(information: &Information) -> Vec<String> {
 }
 
 /// Describes the slots that a server is migrating or importing.
-fn open_slots(view: &Nodes) -> Vec<String> {
+fn open_slots(view: &ClusterNodes) -> Vec<String> {
     let migrations = view.myself.migrations.iter();
     migrations
         .map(|(slot, migration)| {
             let (direction, id) = match migration {
-                Migration::To(id) => ("migrating to", id),
-                Migration::From(id) => ("importing from", id),
+                MigrationDirection::To(id) => ("migrating to", id),
+                MigrationDirection::From(id) => ("importing from", id),
             };
             let other = view.others.get(id);
             let other = other.map_or_else(|| id.to_string(), |node| address(&node.host, node.port));

@@ -6,7 +6,6 @@ use serde::Serialize;
 /// How urgent a finding is.
 #[derive(Clone, Copy, Debug, Eq, JsonSchema, Ord, PartialEq, PartialOrd, Serialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Severity {
     /// Clients cannot read or write, or an enabled component does not work.
     Critical,

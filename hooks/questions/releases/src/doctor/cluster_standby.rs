@@ -1,8 +1,8 @@
 //! Findings about a Redis Cluster that is one of two sites.
 
 use jiff::Timestamp;
-use midships_client_redis::Information;
-use midships_model::redis::cluster_standby::{Record, SUFFIX, Status};
+use midships_client_redis::InfoFields;
+use midships_model::redis::cluster_standby::{SUFFIX, StandbyRecord, StandbyStatus};
 use midships_model::redis::replication::Role;
 use midships_model::redis_cluster;
 
@@ -18,13 +18,13 @@ pub(super) fn is_standby(seen: &ReleaseSnapshot) -> bool {
     seen.replication.role == Role::Standby
 }
 
-fn record(seen: &ReleaseSnapshot) -> Record {
+fn record(seen: &ReleaseSnapshot) -> StandbyRecord {
     let data = seen.map(SUFFIX).and_then(|map| map.data.as_ref());
-    data.map(Record::read).unwrap_or_default()
+    data.map(StandbyRecord::read).unwrap_or_default()
 }
 
 /// Returns the replication status that the standby has published, unless it is stale.
-pub(super) fn status(seen: &ReleaseSnapshot) -> Option<Status> {
+pub(super) fn status(seen: &ReleaseSnapshot) -> Option<StandbyStatus> {
     record(seen)
         .status
         .filter(|it| is_standby(seen) && it.is_current(seen.now.as_microsecond()))
@@ -32,7 +32,7 @@ pub(super) fn status(seen: &ReleaseSnapshot) -> Option<Status> {
 
 /// The age of the standby's data, in seconds, at the time when its replication status was
 /// published.
-pub(super) fn age_seconds(status: &Status) -> Option<u64> {
+pub(super) fn age_seconds(status: &StandbyStatus) -> Option<u64> {
     Some(u64::try_from(status.updated - status.applied?).unwrap_or(0) / 1_000_000)
 }
 
@@ -106,7 +106,7 @@ pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
 
 /// Whether a Redis Cluster server still runs in the mode of its site's previous role (primary or
 /// standby), and so has yet to be promoted or demoted.
-pub(super) fn awaits_role(seen: &ReleaseSnapshot, server: &Information) -> bool {
+pub(super) fn awaits_role(seen: &ReleaseSnapshot, server: &InfoFields) -> bool {
     seen.desired.chart == redis_cluster::CHART
         && server.truth("cluster_enabled") == Some(is_standby(seen))
 }
@@ -115,7 +115,7 @@ pub(super) fn awaits_role(seen: &ReleaseSnapshot, server: &Information) -> bool 
 /// site is not running as a Redis Cluster, so that the cluster checks must be skipped.
 pub(super) fn examine_roles<'a>(
     seen: &ReleaseSnapshot,
-    servers: impl Iterator<Item = (&'a str, &'a Information)>,
+    servers: impl Iterator<Item = (&'a str, &'a InfoFields)>,
     found: &mut Diagnosis,
 ) -> bool {
     if seen.desired.chart != redis_cluster::CHART {
@@ -202,7 +202,7 @@ mod tests {
             seen.replication.role = role;
             let servers: Vec<_> = modes
                 .chars()
-                .map(|mode| Information::of(&format!("cluster_enabled:{mode}")))
+                .map(|mode| InfoFields::of(&format!("cluster_enabled:{mode}")))
                 .collect();
             examine_roles(&seen, servers.iter().map(|it| ("pod", it)), &mut found);
             assert_eq!(ids(&found), Vec::from_iter(expected), "{role:?} {modes}");

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use kube::ResourceExt;
 use midships_client_kubernetes::nodes::data_claim;
-use midships_client_kubernetes::{Claim, Selection};
+use midships_client_kubernetes::{ContextSelection, Pvc};
 use midships_model::condition::at;
 use midships_model::fields::StorageMode;
 use midships_model::fields::quantity::thousandths;
@@ -35,11 +35,11 @@ pub(super) fn quote(word: &str) -> String {
 /// Returns the `--kubeconfig` and context flags for the context `named`, or else for the caller's.
 /// `context_flag` is the flag's name, which differs between kubectl and Helm.
 fn cluster_flags(context_flag: &str, named: Option<&str>) -> String {
-    let Selection {
+    let ContextSelection {
         kubeconfig,
         context,
         ..
-    } = Selection::current();
+    } = ContextSelection::current();
     let context = named.map(str::to_owned).or(context);
     let file = kubeconfig.map(|file| format!(" --kubeconfig {}", quote(&file.to_string_lossy())));
     let context = context.map(|context| format!(" {context_flag} {}", quote(&context)));
@@ -299,7 +299,7 @@ impl ReleaseSnapshot {
             .is(StorageMode::StorageClass)
         {
             let actual =
-                data_claim(pod, &self.claims).and_then(|it| Claim::from(it.clone()).requested);
+                data_claim(pod, &self.claims).and_then(|it| Pvc::from(it.clone()).requested);
             self.double_from(
                 "Expand the volumes.",
                 &format!("{section}.storage.size"),

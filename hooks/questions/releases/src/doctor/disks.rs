@@ -12,16 +12,16 @@ use midships_client_kubernetes::Client;
 use midships_client_kubernetes::fields::data_mount;
 use midships_client_kubernetes::growth::REPLACE_ANNOTATION;
 use midships_client_kubernetes::nodes::data_claim;
-use midships_model::fields::Bytes;
+use midships_model::fields::ByteQuantity;
 use midships_model::monitoring::common::CommonThresholds;
-use midships_model::monitoring::forecast::Forecast;
+use midships_model::monitoring::forecast::VolumeForecastWindows;
 use midships_model::view;
 
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
 use super::forecast;
 use super::observation::ReleaseSnapshot;
-use crate::api::{Refusal, Result};
+use crate::api::{Result, UserFacingError};
 use crate::details::running_containers;
 
 const AT_ONCE: usize = 16;
@@ -78,7 +78,7 @@ async fn read(client: &Client, pod: &Pod, container: &str, path: &str) -> Result
     let (name, command) = (pod.name_any(), ["sh", "-c", &script].map(str::to_owned));
     let output = client.exec(&name, container, &command, TIMEOUT).await?;
     let mut disk = parse(&output.stdout, path)
-        .ok_or_else(|| Refusal::unusable(format!("pod {name}: df gave no result")))?;
+        .ok_or_else(|| UserFacingError::unusable(format!("pod {name}: df gave no result")))?;
     disk.deleted = deleted_files::confirm(client, pod, disk.deleted)
         .await
         .unwrap_or_default();
@@ -156,10 +156,10 @@ fn usage_soon(seen: &ReleaseSnapshot, pod: &str, disk: &DiskUsage, found: &mut D
     let limit = if seen.section(pod) == "brokers" {
         capacity * u64::from(broker_limit(seen)) / 100
     } else {
-        let reserve = Bytes(seen.values().tuning().disk_free_limit().to_owned()).mebibytes();
+        let reserve = ByteQuantity(seen.values().tuning().disk_free_limit().to_owned()).mebibytes();
         capacity.saturating_sub(reserve.unwrap_or(0) << 10)
     };
-    let product = Forecast::of(&seen.desired.chart);
+    let product = VolumeForecastWindows::of(&seen.desired.chart);
     if let Some(seconds) = forecast::seconds_left(&disk.history, capacity, limit, product)
         && disk.used + FULL < limit
     {

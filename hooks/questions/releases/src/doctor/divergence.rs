@@ -6,7 +6,7 @@ use futures::{StreamExt, stream};
 use midships_client_kubernetes::Client;
 use midships_client_rocketmq::{Reply, Request};
 use midships_questions_rocketmq::clusters::BrokerState;
-use midships_questions_rocketmq::{Clusters, Servers};
+use midships_questions_rocketmq::{AdminTransport, Clusters};
 
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};

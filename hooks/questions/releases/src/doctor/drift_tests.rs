@@ -1,6 +1,6 @@
 //! Judges constructed drift and message flows. The scenarios `drift-*` cover real changes.
 
-use midships_client_redis::{CallError, Information, Refusal};
+use midships_client_redis::{CallError, ErrorReply, InfoFields};
 use midships_questions_redis::Topology;
 use serde_json::{Value, json};
 
@@ -189,7 +189,7 @@ fn with_server(inspection: Result<ServerInspection, CallError>) -> Diagnosis {
 
 #[test]
 fn redis_settings_and_refused_writes_have_their_own_commands() {
-    let refusal = |code: &str| Refusal {
+    let refusal = |code: &str| ErrorReply {
         code: code.to_owned(),
         text: String::new(),
     };
@@ -224,7 +224,7 @@ fn redis_settings_and_refused_writes_have_their_own_commands() {
         ),
     ] {
         let found = with_server(Ok(ServerInspection {
-            information: Information::of("role:master"),
+            information: InfoFields::of("role:master"),
             settings: [(name.to_owned(), value.to_owned())].into(),
             users: None,
             write,
@@ -247,8 +247,8 @@ fn rabbitmq() -> ReleaseSnapshot {
 
 #[test]
 fn a_rabbitmq_definition_is_compared_without_showing_its_uri() {
-    use midships_client_rabbitmq::definitions::Id;
-    let id = Id::Shovel("/".to_owned(), "courier".to_owned());
+    use midships_client_rabbitmq::definitions::DefinitionId;
+    let id = DefinitionId::Shovel("/".to_owned(), "courier".to_owned());
     let told = |live: Option<Value>| {
         let survey = rabbitmq_drift::DefinitionsSnapshot {
             declared: [(

@@ -8,7 +8,7 @@ use super::finding::Diagnosis;
 use super::observation::ReleaseSnapshot;
 use super::sites::links::LinkDiscovery;
 use crate::access::ReleaseConnectionInfo;
-use crate::api::{DynApi, Refusal, Result};
+use crate::api::{DynApi, Result, UserFacingError};
 use crate::family::Family;
 
 /// The time limit for querying the servers. A RabbitMQ node responds only after its calls to a dead
@@ -46,7 +46,7 @@ pub(super) async fn with_timeout<T>(
     limit: Duration,
     query: impl Future<Output = Result<T>>,
 ) -> Result<T> {
-    let late = |_| Refusal::unusable(format!("no response within {} s", limit.as_secs()));
+    let late = |_| UserFacingError::unusable(format!("no response within {} s", limit.as_secs()));
     tokio::time::timeout(limit, Box::pin(query))
         .await
         .map_err(late)?

@@ -16,7 +16,6 @@ const MAX_EVIDENCE: usize = 5;
 /// Something that is wrong with a release, and what to do about it.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Finding {
     /// Stable identifier, such as `disk-full`.
     pub id: &'static str,
@@ -137,7 +136,6 @@ impl Remedy {
 /// The result of examining a release.
 #[derive(Clone, Debug, Default, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Diagnosis {
     /// Release namespace.
     pub namespace: String,

@@ -41,8 +41,8 @@ pub(super) fn healthy(chart: &str, values: Value, sets: &[(&str, &str, usize)]) 
         digest: "new".to_owned(),
         is_stopped: false,
         replication: midships_model::manifest::values::ClusterReplication::default(),
-        redirects: midships_model::manifest::values::Redirects::default(),
-        naming: midships_model::manifest::values::Naming::Auto,
+        redirects: midships_model::manifest::values::ClientRedirectFields::default(),
+        naming: midships_model::manifest::values::BrokerNamingScheme::Auto,
         revision: Some(2),
         maps: vec![typed(
             json!({"metadata": {"name": format!("r-{chart}-operations")}, "data": {"epoch": "1", "reconciled": "new"}}),

@@ -1,6 +1,6 @@
 //! Predicts when a volume stops writes, from the usage that its pod has recorded. The alert `VolumeFullSoon` applies the same rule.
 
-use midships_model::monitoring::forecast::{FROM_PERCENT, Forecast};
+use midships_model::monitoring::forecast::{FROM_PERCENT, VolumeForecastWindows};
 
 /// The minimum length of the usage history, in seconds, that a forecast needs.
 const SHORTEST: u64 = 180;
@@ -15,7 +15,7 @@ pub(super) fn seconds_left(
     history: &[(u64, u64)],
     capacity: u64,
     limit: u64,
-    product: Forecast,
+    product: VolumeForecastWindows,
 ) -> Option<u64> {
     let (now, span) = (
         history.last()?.0,
@@ -60,7 +60,7 @@ mod tests {
                 &history[..=end],
                 CAPACITY,
                 CAPACITY * 9 / 10,
-                Forecast::of(chart),
+                VolumeForecastWindows::of(chart),
             )
         };
         (60..history.len()).step_by(60).map(predict).collect()

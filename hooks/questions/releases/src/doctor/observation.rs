@@ -15,8 +15,10 @@ use midships_client_kubernetes::place::input_of;
 use midships_client_kubernetes::release::Revision;
 use midships_client_kubernetes::{Client, diagnosis};
 use midships_engine::journal::hash;
-use midships_model::desired::Desired;
-use midships_model::manifest::values::{ClusterReplication, Naming, Redirects};
+use midships_model::desired::DesiredRelease;
+use midships_model::manifest::values::{
+    BrokerNamingScheme, ClientRedirectFields, ClusterReplication,
+};
 use midships_model::view::{Account, ReleaseValues, Thresholds, User};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -26,7 +28,7 @@ use super::mounts::{self, SecretMount};
 use super::rendered::{self, RenderedObject};
 use super::unready::{self, UnreadyReasons};
 use crate::access::ReleaseConnectionInfo;
-use crate::api::{DynApi, Refusal, ReleaseRef, Result, labelled, resources};
+use crate::api::{DynApi, ReleaseRef, Result, UserFacingError, labelled, resources};
 use crate::details::{component_of, has_condition};
 use crate::families;
 use crate::family::Family;
@@ -60,16 +62,16 @@ pub(super) struct ReleaseSnapshot {
     pub now: Timestamp,
     /// The kubeconfig context, if several Kubernetes clusters are queried.
     pub context: Option<String>,
-    pub desired: Desired<Value>,
+    pub desired: DesiredRelease<Value>,
     /// The hash of `desired.json`.
     pub digest: String,
     pub is_stopped: bool,
     /// The `replication` values of a Redis Cluster, which are not part of `desired`.
     pub replication: ClusterReplication,
     /// The `shards.announceHostnames` value of a Redis Cluster, which is not part of `desired`.
-    pub redirects: Redirects,
+    pub redirects: ClientRedirectFields,
     /// The `brokers.naming` value of RocketMQ, which is not part of `desired`.
-    pub naming: Naming,
+    pub naming: BrokerNamingScheme,
     /// The Helm revision that rendered the applied manifests.
     pub revision: Option<u64>,
     /// The hook's ConfigMaps for this release, including the journal and the lease.
@@ -88,7 +90,7 @@ pub(super) struct ReleaseSnapshot {
     /// The cluster's nodes. They are read only if a pod is missing or not ready.
     pub nodes: Vec<Node>,
     pub stranded: Vec<StrandedPod>,
-    pub blockers: Vec<diagnosis::Finding>,
+    pub blockers: Vec<diagnosis::PodStartProblem>,
     pub unready: BTreeMap<String, UnreadyReasons>,
     /// Whether the values enable the Secret with the connection details for applications.
     pub has_connection: bool,
@@ -208,7 +210,7 @@ impl ReleaseSnapshot {
         let manifests = match (&self.helm.applied, self.list()) {
             (Some((_, manifest)), None) => rendered::of_manifest(manifest, &place.full_name),
             (_, Some(list)) => Ok(rendered::of_list(list)),
-            (None, None) => Err(Refusal::absent(
+            (None, None) => Err(UserFacingError::absent(
                 "there is neither a readable Helm revision nor the list of objects of chart version 0.4.0",
             )),
         };
@@ -311,9 +313,9 @@ impl ReleaseSnapshot {
     }
 
     /// Deserializes the values into the chart's typed values struct.
-    pub fn typed<V: DeserializeOwned>(&self) -> Result<Desired<V>> {
+    pub fn typed<V: DeserializeOwned>(&self) -> Result<DesiredRelease<V>> {
         serde_json::from_value(json!(self.desired)).map_err(|error| {
-            Refusal::unusable(format!(
+            UserFacingError::unusable(format!(
                 "the values are not those of this version of midships: {error}"
             ))
         })

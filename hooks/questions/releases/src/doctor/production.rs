@@ -2,7 +2,7 @@
 
 use midships_client_rabbitmq::QueueType;
 use midships_model::redis_cluster;
-use midships_operations_redis::Desired;
+use midships_operations_redis::DesiredRelease;
 use midships_questions_rabbitmq::Queues;
 
 use super::catalog::FindingKind;
@@ -41,7 +41,7 @@ pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
 fn redirects_to_pod_ips(seen: &ReleaseSnapshot) -> bool {
     seen.desired.chart == redis_cluster::CHART
         && seen.typed().is_ok_and(|file| {
-            let desired = Desired::of(&file, None).redirecting(seen.redirects);
+            let desired = DesiredRelease::of(&file, None).redirecting(seen.redirects);
             desired.redirects_to_pod_ips()
         })
 }

@@ -7,7 +7,7 @@ use midships_client_rabbitmq::Client;
 use midships_model::monitoring::rabbitmq::Thresholds;
 use midships_model::view;
 use midships_questions_rabbitmq::queues::Filter;
-use midships_questions_rabbitmq::status::Member;
+use midships_questions_rabbitmq::status::ClusterMember;
 use midships_questions_rabbitmq::{Queues, Status};
 
 use super::catalog::{FindingKind, Severity};
@@ -87,7 +87,7 @@ pub(super) fn examine(seen: &ReleaseSnapshot, status: &Status, found: &mut Diagn
     }
 }
 
-fn member(seen: &ReleaseSnapshot, node: &Member, found: &mut Diagnosis) {
+fn member(seen: &ReleaseSnapshot, node: &ClusterMember, found: &mut Diagnosis) {
     let pod = pod_of(&node.name);
     let mebibytes = |bytes: Option<u64>| bytes.unwrap_or(0) >> 20;
     let (used, limit) = (

@@ -1,7 +1,7 @@
 //! Findings about RabbitMQ definitions and limits that differ from the values.
 
 use kube::ResourceExt;
-use midships_client_rabbitmq::definitions::{Definitions, Id};
+use midships_client_rabbitmq::definitions::{DefinitionId, Definitions};
 use midships_client_rabbitmq::passwords;
 use midships_model::monitoring::rabbitmq::Thresholds;
 use midships_model::rabbitmq::{Values, small_node};
@@ -16,7 +16,7 @@ use super::finding::{Diagnosis, Remedy, UNDO};
 use super::observation::ReleaseSnapshot;
 use super::rabbitmq::{pod_of, ready_nodes};
 use crate::access::{ReleaseConnectionInfo, items, text};
-use crate::api::{Refusal, Result};
+use crate::api::{Result, UserFacingError};
 use crate::memory_limits::LoweredLimit;
 
 /// Limits that can be changed on a running node: the key in `rabbitmq.conf`, the field in the
@@ -52,7 +52,7 @@ pub(super) async fn query(
     let address = nodes
         .values()
         .next()
-        .ok_or_else(|| Refusal::conflict("no node is ready"))?;
+        .ok_or_else(|| UserFacingError::conflict("no node is ready"))?;
     let declared = topology::declared(&seen.typed::<Values>()?.values);
     let ids = declared.keys().cloned().collect();
     let (live, nodes, vhosts, users, policies, topic_permissions) = futures::try_join!(
@@ -67,7 +67,7 @@ pub(super) async fn query(
         client.get(address, &["policies"], &[]),
         client.get(address, &["topic-permissions"], &[]),
     )
-    .map_err(|error| Refusal::unusable(error.to_string()))?;
+    .map_err(|error| UserFacingError::unusable(error.to_string()))?;
     Ok(DefinitionsSnapshot {
         declared,
         live,
@@ -145,12 +145,12 @@ fn additions(survey: &DefinitionsSnapshot) -> Vec<(String, String)> {
             .filter(|_| target != "exchanges")?;
         if survey
             .declared
-            .contains_key(&Id::Policy(vhost.to_owned(), name.to_owned()))
+            .contains_key(&DefinitionId::Policy(vhost.to_owned(), name.to_owned()))
         {
             return None;
         }
         let queue = survey.declared.keys().find(
-            |id| matches!(id, Id::Queue(own, queue) if own == vhost && pattern.is_match(queue)),
+            |id| matches!(id, DefinitionId::Queue(own, queue) if own == vhost && pattern.is_match(queue)),
         )?;
         let evidence = format!(
             "the undeclared policy {name} matches {queue}, and sets {key} to {}",
@@ -164,7 +164,7 @@ fn additions(survey: &DefinitionsSnapshot) -> Vec<(String, String)> {
     let permissions = survey.topic_permissions.iter().filter_map(|permission| {
         let [vhost, user, exchange] = ["/vhost", "/user", "/exchange"].map(|field| text(permission, field));
         let denies_all = ["/write", "/read"].iter().all(|field| ["", "^$"].contains(&text(permission, field)));
-        (denies_all && survey.declared.contains_key(&Id::User(user.to_owned()))).then(|| {
+        (denies_all && survey.declared.contains_key(&DefinitionId::User(user.to_owned()))).then(|| {
             let evidence = format!("a topic permission denies user {user} every routing key of exchange {exchange} in vhost {vhost}");
             (evidence, format!("clear_topic_permissions -p {} {} {}", quote(vhost), quote(user), quote(exchange)))
         })
@@ -174,7 +174,7 @@ fn additions(survey: &DefinitionsSnapshot) -> Vec<(String, String)> {
 
 fn definition(
     seen: &ReleaseSnapshot,
-    id: &Id,
+    id: &DefinitionId,
     wanted: &Value,
     live: Option<&Value>,
     found: &mut Diagnosis,
@@ -183,8 +183,11 @@ fn definition(
         found.add_fix(FindingKind::ServerDrift, evidence, remedy);
         // These differences break applications immediately, so they are critical.
         let is_vital = match id {
-            Id::Vhost(_) | Id::Exchange(..) | Id::Queue(..) | Id::Binding(_) => live.is_none(),
-            Id::User(_) | Id::Permission(..) => true,
+            DefinitionId::Vhost(_)
+            | DefinitionId::Exchange(..)
+            | DefinitionId::Queue(..)
+            | DefinitionId::Binding(_) => live.is_none(),
+            DefinitionId::User(_) | DefinitionId::Permission(..) => true,
             _ => false,
         };
         if is_vital {
@@ -194,7 +197,7 @@ fn definition(
     let Some(live) = live else {
         return add(format!("{id} is missing"), seen.reconcile(UNDO));
     };
-    if let Id::User(name) = id
+    if let DefinitionId::User(name) = id
         && password(seen, name).is_some_and(|password| !passwords::matches(live, &password.into()))
     {
         add(
@@ -213,7 +216,7 @@ fn definition(
     }
     if let Some(why) = topology::difference(id, wanted, &live) {
         let remedy = match id {
-            Id::Queue(..) | Id::Exchange(..) => Remedy::inspect(
+            DefinitionId::Queue(..) | DefinitionId::Exchange(..) => Remedy::inspect(
                 "It is immutable, and upgrades are refused. Declare it as it is, or drain and delete it, and run `reconcile`.",
                 seen.cli("rabbitmq queues", ""),
             ),
@@ -300,8 +303,8 @@ mod tests {
     #[test]
     fn only_additions_that_disable_a_declared_object_are_drift() {
         let declared = [
-            Id::Queue("shop".to_owned(), "orders".to_owned()),
-            Id::User("shop".to_owned()),
+            DefinitionId::Queue("shop".to_owned(), "orders".to_owned()),
+            DefinitionId::User("shop".to_owned()),
         ];
         let policy = |name, pattern, definition| json!({"vhost": "shop", "name": name, "pattern": pattern, "apply-to": "queues", "definition": definition});
         let permission = |user, read| json!({"vhost": "shop", "user": user, "exchange": "events", "write": "^$", "read": read});

@@ -14,7 +14,7 @@ use super::finding::{Diagnosis, Remedy};
 use super::observation::ReleaseSnapshot;
 use super::rabbitmq::{pod_of, ready_nodes};
 use crate::access::{ReleaseConnectionInfo, items, text};
-use crate::api::{Refusal, Result};
+use crate::api::{Result, UserFacingError};
 use crate::families::rabbitmq::MAX_QUEUES;
 
 /// The maximum number of queues or exchanges to inspect in detail. Each costs a request.
@@ -81,7 +81,7 @@ pub(super) async fn query(
     let address = nodes
         .values()
         .next()
-        .ok_or_else(|| Refusal::conflict("no node is ready"))?;
+        .ok_or_else(|| UserFacingError::conflict("no node is ready"))?;
     let mut queues = Vec::new();
     let listed = client.for_each(address, &["queues"], &[("columns", COLUMNS)], |queue| {
         if queue["type"] != "stream" && queues.len() < MAX_QUEUES {
@@ -95,7 +95,7 @@ pub(super) async fn query(
     );
     let mut overview = listed
         .and(overview)
-        .map_err(|error| Refusal::unusable(error.to_string()))?;
+        .map_err(|error| UserFacingError::unusable(error.to_string()))?;
     let held = |queue: &Value| count(queue, "messages_unacknowledged");
     let mut suspects: Vec<_> = queues
         .iter()
@@ -329,7 +329,7 @@ fn unroutable(seen: &ReleaseSnapshot, flow: &MessageFlowStatistics, found: &mut 
 fn shovels(seen: &ReleaseSnapshot, flow: &MessageFlowStatistics, found: &mut Diagnosis) {
     if flow.shovels.is_null() && !seen.values().topology().shovels().is_empty() {
         let why = "their state needs rabbitmq_shovel_management in plugins";
-        found.value_or_record::<()>("shovels", Err(Refusal::absent(why)));
+        found.value_or_record::<()>("shovels", Err(UserFacingError::absent(why)));
     }
     for shovel in
         items(&flow.shovels).filter(|it| !["running", "flow"].contains(&text(it, "/state")))

@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures::{StreamExt, stream};
 use midships_actions::stop_risk::StopRisk;
 use midships_answers::{Problem, ProblemKind};
-use midships_client_redis::{CallError, Information, SLOTS};
+use midships_client_redis::{CallError, InfoFields, SLOTS};
 use midships_model::monitoring::redis::Thresholds;
 use midships_model::redis::persistence::PersistenceMode;
 use midships_model::redis::replication::Role;
 use midships_model::view;
 use midships_questions_redis::topology::{ReplicationRole, Server};
-use midships_questions_redis::{Query, Servers, Topology};
+use midships_questions_redis::{Query, QueryTransport, Topology};
 
 use super::catalog::{FindingKind, Severity};
 use super::finding::{Diagnosis, Remedy};
@@ -202,12 +202,7 @@ fn write(seen: &ReleaseSnapshot, pod: &str, write: &WriteOutcome, found: &mut Di
     }
 }
 
-fn connections(
-    seen: &ReleaseSnapshot,
-    pod: &str,
-    information: &Information,
-    found: &mut Diagnosis,
-) {
+fn connections(seen: &ReleaseSnapshot, pod: &str, information: &InfoFields, found: &mut Diagnosis) {
     let limit = information
         .value::<u64>("maxclients")
         .or(seen.values().tuning().max_clients());
@@ -269,7 +264,7 @@ fn unresponsive(seen: &ReleaseSnapshot, pod: &str, error: &CallError, found: &mu
     }
 }
 
-fn memory(seen: &ReleaseSnapshot, pod: &str, information: &Information, found: &mut Diagnosis) {
+fn memory(seen: &ReleaseSnapshot, pod: &str, information: &InfoFields, found: &mut Diagnosis) {
     let number = |name| information.value::<u64>(name).unwrap_or(0);
     let (limit, policy) = (
         number("maxmemory"),
@@ -315,7 +310,7 @@ fn memory(seen: &ReleaseSnapshot, pod: &str, information: &Information, found: &
     );
 }
 
-fn writes(seen: &ReleaseSnapshot, pod: &str, information: &Information, found: &mut Diagnosis) {
+fn writes(seen: &ReleaseSnapshot, pod: &str, information: &InfoFields, found: &mut Diagnosis) {
     let is_master = information.text("role") == Some("master");
     let has_failed = |field| information.text(field) == Some("err");
     let persistence = seen.values().persistence();

@@ -11,7 +11,7 @@ use midships_model::view::User;
 use midships_model::{redis, redis_cluster};
 use midships_operations_redis::configure_servers::enforced_settings;
 use midships_operations_redis::standby::CUTOVER_FENCE;
-use midships_operations_redis::{Desired, readiness, spelling};
+use midships_operations_redis::{DesiredRelease, readiness, spelling};
 
 use super::catalog::FindingKind;
 use super::cluster_standby;
@@ -29,7 +29,7 @@ const PRIORITY: &str = "replica-priority";
 
 /// The settings that servers should have.
 pub(super) struct WantedSettings {
-    desired: Desired,
+    desired: DesiredRelease,
     /// The settings that `reconcile` restores.
     enforced: BTreeMap<String, String>,
     /// The settings that are applied only at server start, or by hand.
@@ -39,9 +39,11 @@ pub(super) struct WantedSettings {
 impl WantedSettings {
     pub fn of(seen: &ReleaseSnapshot) -> Result<Self> {
         let mut desired = match seen.desired.chart.as_str() {
-            redis::CHART => Desired::of_single(&seen.typed()?, None),
-            redis_cluster::CHART => Desired::of(&seen.typed()?, None).at_site(&seen.replication),
-            _ => Desired::of_watched(&seen.typed()?, None),
+            redis::CHART => DesiredRelease::of_single(&seen.typed()?, None),
+            redis_cluster::CHART => {
+                DesiredRelease::of(&seen.typed()?, None).at_site(&seen.replication)
+            }
+            _ => DesiredRelease::of_watched(&seen.typed()?, None),
         };
         if let Some(limit) = LoweredLimit::lowest(&seen.desired.values, seen.current_pods()) {
             desired.reduce_memory(limit.real, limit.declared);

@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use midships_client_redis::connection::{Answer, add};
-use midships_client_redis::{CallError, Connection, Information, Nodes, Refusal, SLOTS, slot_of};
-use midships_questions_redis::{Query, Servers};
+use midships_client_redis::{
+    CallError, ClusterNodes, Connection, ErrorReply, InfoFields, SLOTS, slot_of,
+};
+use midships_questions_redis::{Query, QueryTransport};
 use redis::{Pipeline, Value};
 use tokio::time::timeout;
 
@@ -18,7 +20,7 @@ const PATIENCE: Duration = Duration::from_secs(1);
 /// The state that one Redis server reported, and the result of a test write.
 #[derive(Debug, Default)]
 pub(super) struct ServerInspection {
-    pub information: Information,
+    pub information: InfoFields,
     /// The requested configuration parameters that the server supports.
     pub settings: BTreeMap<String, String>,
     /// The rules of each ACL user; `None` before version 6.
@@ -32,7 +34,7 @@ pub(super) enum WriteOutcome {
     /// The write is accepted, or the server is not meant to accept writes.
     #[default]
     Fine,
-    Refused(Refusal),
+    Refused(ErrorReply),
     /// The write blocks, although the server responds to other commands.
     Paused,
 }
@@ -56,8 +58,8 @@ pub(super) async fn query(
             address: address.to_owned(),
             refusal,
         })?;
-        let information = Information::of(&texts(Ok(information)).concat());
-        let nodes = texts(next()).concat().parse::<Nodes>().ok();
+        let information = InfoFields::of(&texts(Ok(information)).concat());
+        let nodes = texts(next()).concat().parse::<ClusterNodes>().ok();
         let users = next().ok().map(|list| {
             let lines = texts(Ok(list));
             let users = lines
@@ -98,7 +100,7 @@ fn texts(answer: Answer) -> Vec<String> {
 }
 
 /// Returns a test key in a slot that this server owns, or `None` for a master without slots.
-fn own_key(nodes: Option<&Nodes>) -> Option<String> {
+fn own_key(nodes: Option<&ClusterNodes>) -> Option<String> {
     if nodes.is_some_and(|nodes| nodes.myself.slots.is_empty()) {
         return None;
     }

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures::future::join_all;
 use k8s_openapi::api::core::v1::{ConfigMap, Service};
 use kube::api::ListParams;
-use midships_client_kubernetes::resources::Resources;
+use midships_client_kubernetes::resources::ResourceApi;
 use serde_json::{Value, json};
 
 use crate::access::{items, text};
-use crate::api::{DynApi, Refusal, ReleaseRef, Result, path};
+use crate::api::{DynApi, ReleaseRef, Result, UserFacingError, path};
 use crate::details::CLUSTER;
 
 /// The annotation in which a client-side apply, which is Argo CD's default, stores the manifest.
@@ -48,7 +48,7 @@ pub(super) fn of_manifest(manifest: &str, full_name: &str) -> Result<Vec<Value>>
         .filter(|it| it.contains(CLUSTER) && it.contains(full_name))
     {
         let object: Value = serde_yaml::from_str(&format!("{document}\n")).map_err(|_| {
-            Refusal::unusable("Helm's manifest has a document that cannot be parsed")
+            UserFacingError::unusable("Helm's manifest has a document that cannot be parsed")
         })?;
         let metadata = &object["metadata"];
         if metadata["labels"][CLUSTER] == full_name && metadata["annotations"][TEMPORARY].is_null()
@@ -117,7 +117,7 @@ async fn read_kind(
         Some(&place.namespace),
         &plural(kind),
     );
-    let resources = || Resources::<Value, Refusal>::at(api, &path, kind);
+    let resources = || ResourceApi::<Value, UserFacingError>::at(api, &path, kind);
     let selector = ListParams::default().labels(&format!("{CLUSTER}={}", place.full_name));
     let named = |object: Value| Some((text(&object, "/metadata/name").to_owned(), object));
     let mut listed = BTreeMap::from_iter(resources().select(selector, named).await?);

@@ -8,12 +8,12 @@ use kube::ResourceExt;
 use midships_answers::ProblemKind;
 use midships_client_rocketmq::credentials::is_about_credentials;
 use midships_model::monitoring::rocketmq::Thresholds;
-use midships_model::rocketmq::Timing;
+use midships_model::rocketmq::SyncMode;
 use midships_model::view;
 use midships_questions_rocketmq::clusters::BrokerState;
 use midships_questions_rocketmq::groups::Group;
 use midships_questions_rocketmq::offsets::QueueOffset;
-use midships_questions_rocketmq::{Clusters, Groups, Offsets, Scope};
+use midships_questions_rocketmq::{Clusters, Groups, Offsets, QueryScope};
 
 use super::catalog::FindingKind;
 use super::commands::quote;
@@ -189,7 +189,7 @@ fn broker_group(seen: &ReleaseSnapshot, clusters: &Clusters, group: &str, found:
             .values()
             .brokers()
             .replication()
-            .is(Timing::Synchronous)
+            .is(SyncMode::Synchronous)
         && !seen.values().controllers().enabled()
     {
         let evidence =
@@ -208,7 +208,7 @@ pub(super) async fn query_consumers(
     access: &ReleaseConnectionInfo,
 ) -> Result<(Vec<Group>, Vec<QueueOffset>)> {
     let (pods, scope) = connect(access)?;
-    let scope = Scope {
+    let scope = QueryScope {
         cluster: Some(cluster_name(&seen.desired).to_owned()),
         ..scope
     };

@@ -64,10 +64,12 @@ pub(super) fn examine(seen: &ReleaseSnapshot, survey: &ClusterSnapshot, found: &
 mod tests {
     use std::collections::BTreeMap;
 
-    use midships_client_rocketmq::{self as rocketmq, ElectedBroker, Election, Reply};
+    use midships_client_rocketmq::{
+        self as rocketmq, MasterElectionState, RegisteredBroker, Reply,
+    };
     use midships_engine::step::Responses;
     use midships_operations_rocketmq::view::{ask_elections, settings_query};
-    use midships_operations_rocketmq::{Answer, Desired};
+    use midships_operations_rocketmq::{Answer, DesiredRelease};
     use serde_json::json;
 
     use super::super::fixtures::{healthy, ids};
@@ -84,10 +86,10 @@ mod tests {
     /// Examines a release whose controllers all give one reply.
     fn examined(
         seen: &ReleaseSnapshot,
-        reply: impl Fn(&Desired) -> Reply,
+        reply: impl Fn(&DesiredRelease) -> Reply,
         mut found: Diagnosis,
     ) -> Diagnosis {
-        let desired = Desired::of(&seen.typed().unwrap(), None);
+        let desired = DesiredRelease::of(&seen.typed().unwrap(), None);
         let answers = ask_elections(&desired.controllers, &desired.brokers[0].name).map(|query| {
             let answer = rocketmq::Answer {
                 version: rocketmq::ProductVersion(0),
@@ -118,7 +120,7 @@ mod tests {
             (&running, None, &[]),
             (&[], Some(BTreeMap::new()), &[]),
         ] {
-            let reply = |_: &Desired| Reply::Elections(record.clone());
+            let reply = |_: &DesiredRelease| Reply::Elections(record.clone());
             let found = examined(&release(pods), reply, Diagnosis::default());
             assert_eq!(ids(&found), expected);
         }
@@ -128,7 +130,7 @@ mod tests {
     fn a_broker_with_a_fixed_role_is_converted_by_reconcile() {
         let seen = release(&[]);
         for (mode, command) in [("false", "reconcile"), ("true", "recover-controllers")] {
-            let desired = Desired::of(&seen.typed().unwrap(), None);
+            let desired = DesiredRelease::of(&seen.typed().unwrap(), None);
             let settings = [("enableControllerMode".to_owned(), mode.to_owned())];
             let answer = rocketmq::Answer {
                 version: rocketmq::ProductVersion(0),
@@ -156,16 +158,16 @@ mod tests {
     fn a_group_without_a_master_names_the_broker_that_was_in_sync() {
         let seen = release(&[("broker-0-0", "broker", 1)]);
         for (is_alive, expected) in [(false, 1), (true, 0)] {
-            let reply = |desired: &Desired| {
-                let member = |index: usize, alive| ElectedBroker {
+            let reply = |desired: &DesiredRelease| {
+                let member = |index: usize, alive| RegisteredBroker {
                     address: desired.brokers[index].address.clone(),
                     alive,
-                    ..ElectedBroker::default()
+                    ..RegisteredBroker::default()
                 };
-                let election = Election {
+                let election = MasterElectionState {
                     in_sync: vec![member(1, is_alive)],
                     not_in_sync: vec![member(0, true)],
-                    ..Election::default()
+                    ..MasterElectionState::default()
                 };
                 Reply::Elections(Some([(desired.brokers[0].name.clone(), election)].into()))
             };

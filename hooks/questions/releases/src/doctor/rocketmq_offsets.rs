@@ -1,6 +1,6 @@
 //! Finds RocketMQ consumer groups whose committed offset is beyond the end of a queue.
 
-use midships_questions_rocketmq::{Progress, Scope};
+use midships_questions_rocketmq::{ConsumerLag, QueryScope};
 
 use super::catalog::FindingKind;
 use super::finding::Diagnosis;
@@ -14,7 +14,7 @@ type OffsetKey = (String, String, String, u32);
 /// A consumer offset that is too high: its key, the committed offset and the end of the queue.
 pub(super) type OffsetOverrun = (OffsetKey, i64, i64);
 
-fn overruns(progress: Progress) -> Vec<OffsetOverrun> {
+fn overruns(progress: ConsumerLag) -> Vec<OffsetOverrun> {
     let mut found = Vec::new();
     for group in progress.groups {
         for topic in group.topics {
@@ -39,17 +39,17 @@ pub(super) async fn query(
     access: &ReleaseConnectionInfo,
 ) -> Result<Vec<OffsetOverrun>> {
     let (pods, scope) = connect(access)?;
-    let scope = Scope {
+    let scope = QueryScope {
         cluster: Some(cluster_name(&seen.desired).to_owned()),
         ..scope
     };
-    let first = overruns(Progress::ask(&pods, &scope).await);
+    let first = overruns(ConsumerLag::ask(&pods, &scope).await);
     if first.is_empty() {
         return Ok(first);
     }
     // The consumer offset and the end of the queue are read at different times, so a busy consumer
     // can seem to be ahead. Read again, and report only offsets that have not moved.
-    let mut second = overruns(Progress::ask(&pods, &scope).await);
+    let mut second = overruns(ConsumerLag::ask(&pods, &scope).await);
     second.retain(|(place, offset, _)| first.iter().any(|it| (&it.0, &it.1) == (place, offset)));
     Ok(second)
 }

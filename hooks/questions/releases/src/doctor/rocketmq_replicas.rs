@@ -2,7 +2,7 @@
 
 use midships_client_kubernetes::Client;
 use midships_operations_rocketmq::Broker;
-use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
+use midships_operations_rocketmq::copies::comparison::{ReplicaComparison, ReplicaMismatchKind};
 
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
@@ -21,7 +21,7 @@ pub(super) struct BrokerGroupComparison {
     master: String,
     address: String,
     lost: Result<LostTopicsAndQueues>,
-    replicas: Vec<(String, Comparison)>,
+    replicas: Vec<(String, ReplicaComparison)>,
 }
 
 pub(super) async fn query(
@@ -124,7 +124,7 @@ pub(super) fn examine(
         .filter(|(pod, _)| !explained.contains(pod))
     {
         let (kind, text, remedy) = match (
-            comparison.describe(Mismatch::Surplus),
+            comparison.describe(ReplicaMismatchKind::Surplus),
             comparison.repairable(false),
         ) {
             // The replica may be a former master, and have the only copy of these users.

@@ -7,13 +7,13 @@ use futures::{StreamExt, stream};
 use kube::ResourceExt;
 use midships_client_rocketmq::system::DEAD_LETTER_PREFIX;
 use midships_client_rocketmq::{CallError, Request};
-use midships_engine::step::{Operation, Responses, Unanswered};
+use midships_engine::step::{Operation, RequestFailure, Responses};
 use midships_model::rocketmq::PROXY_REMOTING_PORT;
 use midships_model::rocketmq::controllers::CONTROLLER_PORT;
 use midships_operations_rocketmq::declare_topics::DeclareTopics;
-use midships_operations_rocketmq::view::{View, ask_elections, settings_query};
-use midships_operations_rocketmq::{Answer, Broker, Desired, Phase, Query};
-use midships_questions_rocketmq::Servers;
+use midships_operations_rocketmq::view::{ObservationReader, ask_elections, settings_query};
+use midships_operations_rocketmq::{Answer, Broker, DesiredRelease, Phase, Query};
+use midships_questions_rocketmq::AdminTransport;
 use rustls::pki_types::CertificateDer;
 
 use super::observation::ReleaseSnapshot;
@@ -28,15 +28,15 @@ const MAX_TOPICS: usize = 32;
 
 /// The desired state of a RocketMQ release, and the responses of its name servers and brokers.
 pub(super) struct ClusterSnapshot {
-    pub desired: Desired,
+    pub desired: DesiredRelease,
     pub answers: Responses<Query, Answer>,
     /// The certificates of the controllers and proxies, by pod.
     pub certificates: BTreeMap<String, CertificateDer<'static>>,
 }
 
 impl ClusterSnapshot {
-    pub fn view(&self) -> View<'_> {
-        View::new(&self.answers)
+    pub fn view(&self) -> ObservationReader<'_> {
+        ObservationReader::new(&self.answers)
     }
 
     /// Builds the operation that creates the topics and consumer groups from the Helm values, as
@@ -102,7 +102,7 @@ pub(super) async fn query(
 ) -> Result<ClusterSnapshot> {
     let (pods, _) = connect(access)?;
     let mut survey = ClusterSnapshot {
-        desired: Desired::named(&seen.typed()?, seen.naming, None),
+        desired: DesiredRelease::named(&seen.typed()?, seen.naming, None),
         answers: Responses::new(0, BTreeMap::new()),
         certificates: BTreeMap::new(),
     };
@@ -123,7 +123,7 @@ pub(super) async fn query(
                     .map_err(|error: CallError| error.to_string()),
                 _ => Err("it is not ready".to_owned()),
             };
-            let unanswered = |why| Unanswered {
+            let unanswered = |why| RequestFailure {
                 object: query.object(),
                 why,
             };

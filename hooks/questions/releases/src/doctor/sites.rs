@@ -17,8 +17,6 @@ mod switchover;
 mod tests;
 
 pub use self::graph::{Group, Lag, Link, Node};
-/// The former name of [`ClusterSites`].
-pub use self::read::ClusterSites as Survey;
 pub use self::read::{ClusterSites, survey};
 pub use self::site::{LinkKind, Role, Site};
 pub use self::switchover::{Step, Switchover};

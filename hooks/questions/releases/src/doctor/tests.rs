@@ -2,9 +2,9 @@
 
 use midships_answers::QueryResult;
 use midships_client_kubernetes::diagnosis;
-use midships_client_redis::Information;
+use midships_client_redis::InfoFields;
 use midships_questions_rabbitmq::Status;
-use midships_questions_rabbitmq::status::Member;
+use midships_questions_rabbitmq::status::ClusterMember;
 use midships_questions_redis::Topology;
 use midships_questions_rocketmq::clusters::BrokerState;
 use midships_questions_rocketmq::{Clusters, NameServer};
@@ -17,7 +17,7 @@ use super::redis_inspection::ServerInspection;
 use super::start_failure::StartFailureCause;
 use super::unready::UnreadyReasons;
 use super::*;
-use crate::api::Refusal;
+use crate::api::UserFacingError;
 
 fn judged(seen: &ReleaseSnapshot, servers: impl FnOnce(&mut Diagnosis)) -> Diagnosis {
     let mut found = Diagnosis::default();
@@ -43,7 +43,7 @@ fn with_master(seen: &ReleaseSnapshot, information: &str) -> Diagnosis {
         servers: [(
             "server-0".to_owned(),
             Ok(ServerInspection {
-                information: Information::of(
+                information: InfoFields::of(
                     &format!("role:master {information}").replace(' ', "\r\n"),
                 ),
                 ..ServerInspection::default()
@@ -75,7 +75,7 @@ fn a_healthy_release_has_no_problem_even_with_a_notice() {
 #[test]
 fn a_release_whose_servers_were_not_reached_is_not_called_healthy() {
     let found = judged(&sentinel(), |found| {
-        found.value_or_record::<()>(SERVERS, Err(Refusal::unusable("forbidden")));
+        found.value_or_record::<()>(SERVERS, Err(UserFacingError::unusable("forbidden")));
     });
     assert_eq!(found.problems().len(), 1);
     assert!(found.text().contains("the servers were not checked"));
@@ -175,7 +175,7 @@ fn a_failed_revision_is_kept_if_only_helm_timed_out() {
         "Pod r-redis-sentinel-server-1".to_owned(),
         "ErrImagePull".to_owned(),
     );
-    seen.blockers.push(diagnosis::Finding {
+    seen.blockers.push(diagnosis::PodStartProblem {
         object,
         reason,
         message: String::new(),
@@ -388,7 +388,7 @@ fn a_rabbitmq_alarm_is_critical_although_every_pod_is_ready() {
         json!({"version": "4.3", "replicas": 1}),
         &[("server", "server", 1)],
     );
-    let node = Member {
+    let node = ClusterMember {
         name: "rabbit@r-rabbitmq-server-0.nodes".to_owned(),
         state: "running",
         version: None,
@@ -445,7 +445,7 @@ fn a_lost_node_leads_to_the_taint_and_then_to_one_rebuild_for_all_its_pods() {
         ));
     }
     let mut judged_with = |message: &str| {
-        seen.blockers = vec![diagnosis::Finding {
+        seen.blockers = vec![diagnosis::PodStartProblem {
             object: "Pod r-redis-sentinel-server-0".to_owned(),
             reason: "Unschedulable".to_owned(),
             message: message.to_owned(),

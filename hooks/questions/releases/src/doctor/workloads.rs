@@ -6,7 +6,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use midships_client_kubernetes::diagnosis;
-use midships_model::zones::Quorum;
+use midships_model::zones::QuorumMembers;
 
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
@@ -20,7 +20,7 @@ use crate::details::{component_of, has_condition};
 pub(super) fn examine(seen: &ReleaseSnapshot, is_operating: bool, found: &mut Diagnosis) {
     let mut explained = nodes::examine(seen, found);
     explained.extend(crashes::examine(seen, found));
-    let is_explained = |blocker: &&diagnosis::Finding| {
+    let is_explained = |blocker: &&diagnosis::PodStartProblem| {
         blocker.reason == "NodeNotReady"
             || explained
                 .iter()
@@ -46,7 +46,7 @@ pub(super) fn examine(seen: &ReleaseSnapshot, is_operating: bool, found: &mut Di
     components(seen, found);
 }
 
-fn unblock(seen: &ReleaseSnapshot, blocker: &diagnosis::Finding) -> Remedy {
+fn unblock(seen: &ReleaseSnapshot, blocker: &diagnosis::PodStartProblem) -> Remedy {
     let mut advice = format!("{}.", blocker.remedy());
     advice[..1].make_ascii_uppercase();
     let cordoned = seen.nodes.iter().filter(|node| {
@@ -198,7 +198,7 @@ fn sizes(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
 
 /// Finds the enabled components that have no ready pod, or no majority.
 fn components(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
-    let voters = Quorum::of(&seen.desired.chart).and_then(|quorum| quorum.component);
+    let voters = QuorumMembers::of(&seen.desired.chart).and_then(|quorum| quorum.component);
     for (component, _, pods) in wanted(seen).into_iter().filter(|(_, count, _)| *count > 0) {
         let ready = seen
             .pods_of(component)

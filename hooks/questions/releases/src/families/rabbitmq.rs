@@ -3,16 +3,16 @@
 use std::time::Duration;
 
 use midships_client_rabbitmq::{Client, INTERNAL_USER, MANAGEMENT_PORT};
-use midships_model::desired::Desired;
+use midships_model::desired::DesiredRelease;
 use midships_model::rabbitmq::CHART;
 use midships_model::rabbitmq::version::Version;
-use midships_questions_rabbitmq::lists::{Kind, List};
+use midships_questions_rabbitmq::lists::{ListedResource, ResourceListing};
 use midships_questions_rabbitmq::queues::Filter;
-use midships_questions_rabbitmq::{Endpoint, Queues, Scope, Status};
+use midships_questions_rabbitmq::{Endpoint, Queues, Status, TargetNodes};
 use serde_json::Value;
 
 use crate::access::ReleaseConnectionInfo;
-use crate::api::{Refusal, Result};
+use crate::api::{Result, UserFacingError};
 use crate::family::{Family, QueryEndpoint, QueryReport};
 
 /// Time limit of one request. During a partition, a node responds only after its calls to the other side have timed out.
@@ -55,31 +55,31 @@ pub(crate) const FAMILY: Family = Family {
             path: "connections",
             id: "listConnections",
             summary: "List RabbitMQ connections.",
-            query: |access| Box::pin(list(access, Kind::Connections)),
+            query: |access| Box::pin(list(access, ListedResource::Connections)),
         },
         QueryEndpoint {
             path: "consumers",
             id: "listConsumers",
             summary: "List RabbitMQ consumers.",
-            query: |access| Box::pin(list(access, Kind::Consumers)),
+            query: |access| Box::pin(list(access, ListedResource::Consumers)),
         },
         QueryEndpoint {
             path: "bindings",
             id: "listBindings",
             summary: "List RabbitMQ bindings.",
-            query: |access| Box::pin(list(access, Kind::Bindings)),
+            query: |access| Box::pin(list(access, ListedResource::Bindings)),
         },
         QueryEndpoint {
             path: "shovels",
             id: "listShovels",
             summary: "List RabbitMQ shovels.",
-            query: |access| Box::pin(list(access, Kind::Shovels)),
+            query: |access| Box::pin(list(access, ListedResource::Shovels)),
         },
     ],
     restart_refusal: midships_actions::restart::refusal,
 };
 
-fn secret(desired: &Desired<Value>) -> String {
+fn secret(desired: &DesiredRelease<Value>) -> String {
     format!("{}-hook", desired.full_name)
 }
 
@@ -88,16 +88,16 @@ fn secret(desired: &Desired<Value>) -> String {
 ///
 /// # Errors
 /// When the release is not RabbitMQ, its password is unusable, or no server pod has an IP address.
-pub fn connect(access: &ReleaseConnectionInfo) -> Result<(Client, Scope)> {
-    let Desired { chart, release, .. } = &access.desired;
+pub fn connect(access: &ReleaseConnectionInfo) -> Result<(Client, TargetNodes)> {
+    let DesiredRelease { chart, release, .. } = &access.desired;
     if chart != CHART {
-        return Err(Refusal::absent(format!(
+        return Err(UserFacingError::absent(format!(
             "release {release} uses chart {chart}, not {CHART}"
         )));
     }
     let password = access.secret(&secret(&access.desired), "password")?;
     let client = Client::new(INTERNAL_USER, password.into(), TIMEOUT)
-        .map_err(|error| Refusal::unusable(error.to_string()))?;
+        .map_err(|error| UserFacingError::unusable(error.to_string()))?;
     let places = access.places();
     let endpoints: Vec<_> = access
         .addresses("server", MANAGEMENT_PORT)?
@@ -110,7 +110,7 @@ pub fn connect(access: &ReleaseConnectionInfo) -> Result<(Client, Scope)> {
         })
         .collect();
     if endpoints.is_empty() {
-        return Err(Refusal::conflict(
+        return Err(UserFacingError::conflict(
             "no server pod has started yet; check the release's Events",
         ));
     }
@@ -123,7 +123,7 @@ pub fn connect(access: &ReleaseConnectionInfo) -> Result<(Client, Scope)> {
     // them could lead outside the release.
     Ok((
         client,
-        Scope {
+        TargetNodes {
             endpoints,
             discover: false,
             expected_members,
@@ -145,7 +145,7 @@ async fn queues(access: &ReleaseConnectionInfo) -> Result<QueryReport> {
     QueryReport::of(&Queues::ask(&client, &scope, &filter).await)
 }
 
-async fn list(access: &ReleaseConnectionInfo, kind: Kind) -> Result<QueryReport> {
+async fn list(access: &ReleaseConnectionInfo, kind: ListedResource) -> Result<QueryReport> {
     let (client, scope) = connect(access)?;
-    QueryReport::of(&List::ask(&client, &scope, kind, None, MAX_QUEUES).await)
+    QueryReport::of(&ResourceListing::ask(&client, &scope, kind, None, MAX_QUEUES).await)
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use midships_client_redis as redis;
-use midships_model::desired::Desired;
+use midships_model::desired::DesiredRelease;
 use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY, PasswordSource};
 use midships_model::redis::cluster_standby::{FEEDER_PORT, FEEDER_SERVICE};
 use midships_model::redis::replication::Role;
@@ -15,7 +15,7 @@ use midships_questions_redis as of_redis;
 use serde_json::Value;
 
 use crate::access::ReleaseConnectionInfo;
-use crate::api::{Refusal, Result};
+use crate::api::{Result, UserFacingError};
 use crate::family::{Family, QueryReport, WorkloadSizes};
 use crate::places::PodRoutes;
 
@@ -74,13 +74,10 @@ fn workloads(chart: &str, values: ReleaseValues<'_>) -> WorkloadSizes {
 /// A Redis and Valkey client that connects only to the pods of one release.
 #[derive(Debug)]
 pub struct RedisPodClient {
-    network: of_redis::Network,
+    network: of_redis::NetworkClient,
     client: redis::Client,
     places: PodRoutes,
 }
-
-/// The former name of [`RedisPodClient`].
-pub use self::RedisPodClient as RedisPods;
 
 impl RedisPodClient {
     /// Runs a call on a dedicated connection, because the call may leave a blocked command behind.
@@ -133,7 +130,7 @@ impl RedisPodClient {
     }
 }
 
-impl of_redis::Servers for RedisPodClient {
+impl of_redis::QueryTransport for RedisPodClient {
     async fn ask(
         &self,
         address: &str,
@@ -150,7 +147,7 @@ impl of_redis::WritableServers for RedisPodClient {
     async fn change(
         &self,
         address: &str,
-        change: &of_redis::Change,
+        change: &of_redis::KeyChange,
     ) -> std::result::Result<redis::connection::Answer, redis::CallError> {
         self.at(address, async |place| {
             self.network.change(place, change).await
@@ -165,7 +162,7 @@ fn port(values: ReleaseValues<'_>) -> u16 {
 }
 
 /// The Secret and key that hold the password.
-fn password(desired: &Desired<Value>) -> Option<(String, &str)> {
+fn password(desired: &DesiredRelease<Value>) -> Option<(String, &str)> {
     let authentication = desired.view().authentication();
     match authentication.source().known()? {
         PasswordSource::Generated => {
@@ -180,7 +177,9 @@ fn password(desired: &Desired<Value>) -> Option<(String, &str)> {
 }
 
 /// Creates a client for the release's servers, with the console's timeouts and response size limit.
-pub(crate) fn connect(access: &ReleaseConnectionInfo) -> Result<(RedisPodClient, of_redis::Scope)> {
+pub(crate) fn connect(
+    access: &ReleaseConnectionInfo,
+) -> Result<(RedisPodClient, of_redis::TargetServers)> {
     let client = redis::Client {
         most_bytes: Some(MOST_BYTES),
         timeouts: TIMEOUTS,
@@ -197,13 +196,13 @@ pub(crate) fn connect(access: &ReleaseConnectionInfo) -> Result<(RedisPodClient,
 pub fn connect_with(
     access: &ReleaseConnectionInfo,
     mut client: redis::Client,
-) -> Result<(RedisPodClient, of_redis::Scope)> {
+) -> Result<(RedisPodClient, of_redis::TargetServers)> {
     let encryption = access
         .authorities()?
-        .map(|authorities| redis::Encryption::trusting(&authorities, None))
+        .map(|authorities| redis::TlsClientConfig::trusting(&authorities, None))
         .transpose()
-        .map_err(|error| Refusal::conflict(error.to_string()))?;
-    let scope = of_redis::Scope {
+        .map_err(|error| UserFacingError::conflict(error.to_string()))?;
+    let scope = of_redis::TargetServers {
         servers: access.addresses("server", port(access.desired.view()))?,
         set: None,
     };
@@ -220,7 +219,7 @@ pub fn connect_with(
     };
     (client.credentials, client.encryption) = (credentials, encryption);
     let pods = RedisPodClient {
-        network: of_redis::Network::new(client.clone(), None),
+        network: of_redis::NetworkClient::new(client.clone(), None),
         client,
         places: access.places(),
     };
@@ -247,7 +246,7 @@ pub(crate) fn sentinels(access: &ReleaseConnectionInfo) -> Vec<String> {
 pub(crate) async fn with_sentinels(
     access: &ReleaseConnectionInfo,
     pods: &RedisPodClient,
-    mut scope: of_redis::Scope,
+    mut scope: of_redis::TargetServers,
 ) -> of_redis::Topology {
     // A standby announces this unreachable address, which Sentinels then list as a replica.
     const STANDBY: &str = "127.0.0.1:1";

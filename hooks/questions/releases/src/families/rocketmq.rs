@@ -2,19 +2,19 @@
 
 use futures::future::LocalBoxFuture;
 use midships_client_rocketmq as rocketmq;
-use midships_model::desired::Desired;
+use midships_model::desired::DesiredRelease;
 use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
 use midships_model::rocketmq::names::full_name;
 use midships_model::rocketmq::{CHART, NAME_SERVER_PORT, NameServerSource};
 use midships_model::rocketmq_topic_transfer;
 use midships_model::view::ReleaseValues;
 use midships_questions_rocketmq as of_rocketmq;
-use midships_questions_rocketmq::masters::Brokers;
+use midships_questions_rocketmq::masters::BrokerTransport;
 use rustls::pki_types::CertificateDer;
 use serde_json::Value;
 
 use crate::access::ReleaseConnectionInfo;
-use crate::api::{Refusal, ReleaseRef, Result};
+use crate::api::{ReleaseRef, Result, UserFacingError};
 use crate::family::{Family, QueryReport, WorkloadSizes};
 use crate::places::PodRoutes;
 
@@ -86,9 +86,6 @@ pub struct RocketmqPodClient {
     groups: usize,
 }
 
-/// The former name of [`RocketmqPodClient`].
-pub use self::RocketmqPodClient as RocketmqPods;
-
 impl RocketmqPodClient {
     /// The certificate that a server presents, if it can be reached and is trusted.
     pub(crate) async fn certificate(&self, address: &str) -> Option<CertificateDer<'static>> {
@@ -104,7 +101,7 @@ impl RocketmqPodClient {
         let place = self
             .places
             .find(address)
-            .map_err(|error| Refusal::unusable(error.to_string()))?;
+            .map_err(|error| UserFacingError::unusable(error.to_string()))?;
         Ok((&self.client, place))
     }
 
@@ -141,7 +138,7 @@ impl RocketmqPodClient {
 
 type CallResult<T> = std::result::Result<T, rocketmq::CallError>;
 
-impl of_rocketmq::Servers for RocketmqPodClient {
+impl of_rocketmq::AdminTransport for RocketmqPodClient {
     async fn call(
         &self,
         address: &str,
@@ -154,7 +151,7 @@ impl of_rocketmq::Servers for RocketmqPodClient {
     }
 }
 
-impl Brokers for RocketmqPodClient {
+impl BrokerTransport for RocketmqPodClient {
     fn groups(&self) -> usize {
         self.groups
     }
@@ -164,7 +161,7 @@ impl Brokers for RocketmqPodClient {
         address: &'a str,
         request: &'a rocketmq::Request,
     ) -> LocalBoxFuture<'a, CallResult<rocketmq::Answer>> {
-        Box::pin(of_rocketmq::Servers::call(self, address, request))
+        Box::pin(of_rocketmq::AdminTransport::call(self, address, request))
     }
 
     fn request_messages<'a>(
@@ -179,7 +176,7 @@ impl Brokers for RocketmqPodClient {
 }
 
 /// Returns the other release whose name servers this release's brokers use, if there is one.
-fn name_server_release(desired: &Desired<Value>) -> Option<ReleaseRef> {
+fn name_server_release(desired: &DesiredRelease<Value>) -> Option<ReleaseRef> {
     let name_servers = desired.view().name_servers();
     name_servers
         .source()
@@ -194,7 +191,7 @@ fn name_server_release(desired: &Desired<Value>) -> Option<ReleaseRef> {
 }
 
 /// The `brokerClusterName` of a release.
-pub(crate) fn cluster_name(desired: &Desired<Value>) -> &str {
+pub(crate) fn cluster_name(desired: &DesiredRelease<Value>) -> &str {
     match desired.view().brokers().cluster_name() {
         "" => &desired.full_name,
         name => name,
@@ -206,11 +203,13 @@ pub(crate) fn cluster_name(desired: &Desired<Value>) -> &str {
 ///
 /// # Errors
 /// When its name servers are not pods of a midships release, or its Secrets are unusable.
-pub fn connect(access: &ReleaseConnectionInfo) -> Result<(RocketmqPodClient, of_rocketmq::Scope)> {
+pub fn connect(
+    access: &ReleaseConnectionInfo,
+) -> Result<(RocketmqPodClient, of_rocketmq::QueryScope)> {
     let name_servers = access
         .addresses("name-server", NAME_SERVER_PORT)
         .map_err(|refusal| {
-            Refusal::conflict(format!(
+            UserFacingError::conflict(format!(
                 "{refusal}; if it lists name servers by address, run `midships-hook rocketmq` with --name-servers"
             ))
         })?;
@@ -223,20 +222,20 @@ pub fn connect(access: &ReleaseConnectionInfo) -> Result<(RocketmqPodClient, of_
     };
     let encryption = access
         .authorities()?
-        .map(|authorities| rocketmq::Encryption::trusting(&authorities, true))
+        .map(|authorities| rocketmq::TlsSettings::trusting(&authorities, true))
         .transpose()
-        .map_err(|error| Refusal::conflict(error.to_string()))?;
+        .map_err(|error| UserFacingError::conflict(error.to_string()))?;
     let client = rocketmq::Client::reusing_connections(rocketmq::Timeouts::default())
         .signing_with(credentials)
         .encrypting_with(encryption);
     let places = access.places();
-    let scope = of_rocketmq::Scope {
+    let scope = of_rocketmq::QueryScope {
         name_servers,
         // If the name servers belong to another release, filter by cluster name, because they also
         // list other releases' brokers.
         cluster: name_server_release(&access.desired)
             .map(|_| cluster_name(&access.desired).to_owned()),
-        ..of_rocketmq::Scope::default()
+        ..of_rocketmq::QueryScope::default()
     };
     let brokers = access.desired.view().brokers();
     let groups = brokers

@@ -14,7 +14,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::redactor::{MaskingState, Redactor};
-use crate::api::{Api, Refusal, Result, path};
+use crate::api::{Api, Result, UserFacingError, path};
 use crate::details::running_containers;
 
 /// The directory with the log files, by the name of a pod's main container.
@@ -43,7 +43,6 @@ const STATUS: u8 = 3;
 
 /// A log file in a pod.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct LogFile {
     /// The container that writes it.
     pub container: String,
@@ -120,7 +119,7 @@ impl<'a> Directory<'a> {
             } else {
                 format!("use one of: {}", names.join(", "))
             };
-            return Err(Refusal::absent(format!(
+            return Err(UserFacingError::absent(format!(
                 "pod {} has no log file {name:?}; {fix}",
                 self.pod_name()
             )));
@@ -161,23 +160,23 @@ impl<'a> Directory<'a> {
         let (pod, container) = (self.pod_name(), self.container);
         let object = format!("log files of pod {pod}");
         if !running_containers(self.pod).contains(&container.to_owned()) {
-            return Err(Refusal::conflict(format!(
+            return Err(UserFacingError::conflict(format!(
                 "{object}: container {container} is not running; read its previous log instead"
             )));
         }
         let namespace = self.pod.metadata.namespace.as_deref().unwrap_or_default();
         let client = api.client(namespace).ok_or_else(|| {
-            Refusal::unusable(format!("{object}: this client cannot run commands in pods"))
+            UserFacingError::unusable(format!("{object}: this client cannot run commands in pods"))
         })?;
         let parameters = AttachParams::default().container(container);
         let request = kube::core::Request::new(path("/api/v1", Some(namespace), "pods"))
             .exec(pod, command.iter().copied(), &parameters)
-            .map_err(|error| Refusal::unusable(format!("{object}: {error}")))?;
+            .map_err(|error| UserFacingError::unusable(format!("{object}: {error}")))?;
         let connection = client
             .open_socket(&object, request)
             .await
             .map_err(|error| {
-                let mut refusal = Refusal::from(error);
+                let mut refusal = UserFacingError::from(error);
                 if refusal.status == 403 {
                     refusal.detail +=
                         "; log files need `create` and `get` permission on `pods/exec`";
@@ -207,7 +206,10 @@ impl<'a> Directory<'a> {
                     _ => {}
                 }
             };
-            Err(Refusal::unusable(format!("{object}: {}", why.trim())))
+            Err(UserFacingError::unusable(format!(
+                "{object}: {}",
+                why.trim()
+            )))
         });
         Ok(output.boxed())
     }
@@ -232,7 +234,9 @@ impl LogDecoder {
                     Some(piece) => gzip.write_all(piece),
                     None => gzip.try_finish(),
                 }
-                .map_err(|error| Refusal::unusable(format!("the file is damaged: {error}")))?;
+                .map_err(|error| {
+                    UserFacingError::unusable(format!("the file is damaged: {error}"))
+                })?;
                 std::mem::take(gzip.get_mut())
             }
             (None, piece) => piece.unwrap_or_default().to_vec(),

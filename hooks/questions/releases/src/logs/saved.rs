@@ -16,7 +16,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::redactor::Redactor;
-use crate::api::{Api, Refusal, ReleaseRef, Result};
+use crate::api::{Api, ReleaseRef, Result, UserFacingError};
 
 /// The maximum bytes of log text saved for one pod, over all its containers.
 const POD_BYTES: usize = 64 << 10;
@@ -31,7 +31,6 @@ const TIME_FORMAT: &str = "%Y%m%dT%H%M%S%z";
 /// The saved log of one container.
 #[derive(Clone, Debug, Eq, JsonSchema, Ord, PartialEq, PartialOrd, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct SavedLog {
     /// Pod name.
     pub pod: String,
@@ -74,7 +73,7 @@ impl SavedLogs {
     pub async fn read(api: &impl Api, place: &ReleaseRef) -> Result<Self> {
         let name = format!("{}-logs", place.full_name);
         match place.resources(api).get(&name).await {
-            Err(refusal) if refusal.status == 404 => Err(Refusal::absent(format!(
+            Err(refusal) if refusal.status == 404 => Err(UserFacingError::absent(format!(
                 "ConfigMap {name} does not exist; charts have it from version 0.3.0, so upgrade the release to save logs"
             ))),
             found => found.map(Self),
@@ -108,10 +107,11 @@ impl SavedLogs {
     /// When there is no such log, or it is damaged.
     pub fn text(&self, id: &str, redactor: &Redactor) -> Result<String> {
         let (_, file) = self.files().find(|(key, _)| *key == id).ok_or_else(|| {
-            Refusal::absent("saved log not found; newer logs may have displaced it")
+            UserFacingError::absent("saved log not found; newer logs may have displaced it")
         })?;
-        let text = decompress(&file.0)
-            .map_err(|error| Refusal::unusable(format!("saved log {id} is damaged: {error}")))?;
+        let text = decompress(&file.0).map_err(|error| {
+            UserFacingError::unusable(format!("saved log {id} is damaged: {error}"))
+        })?;
         Ok(redactor.text(&text))
     }
 

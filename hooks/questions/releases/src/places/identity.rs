@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service};
-use midships_client_tls::{Authorities, Encryption};
-use midships_model::desired::Desired;
+use midships_client_tls::{TlsClientConfig, TrustedCas};
+use midships_model::desired::DesiredRelease;
 use midships_model::fields::certificates::AUTHORITIES_KEY;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
@@ -23,7 +23,7 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 /// Whether `addresses`, which are pod IPs of the release, can be verified to lead to its cluster.
 pub(super) async fn is_verified(
     api: &dyn DynApi,
-    desired: &Desired<Value>,
+    desired: &DesiredRelease<Value>,
     addresses: &[SocketAddr],
 ) -> bool {
     presents_release_certificate(api, desired, addresses).await == Some(true)
@@ -34,7 +34,7 @@ pub(super) async fn is_verified(
 /// is compared, because one CA often issues the certificates of several clusters.
 async fn presents_release_certificate(
     api: &dyn DynApi,
-    desired: &Desired<Value>,
+    desired: &DesiredRelease<Value>,
     addresses: &[SocketAddr],
 ) -> Option<bool> {
     let name = desired.view().tls().secret_name();
@@ -54,7 +54,7 @@ async fn presents_release_certificate(
 
 /// Whether this host is on the cluster's network, which is the only place where Service IPs are
 /// routed. Tests that the IP of the `kubernetes` Service leads to this cluster's API server.
-async fn is_on_cluster_network(api: &dyn DynApi, desired: &Desired<Value>) -> Option<bool> {
+async fn is_on_cluster_network(api: &dyn DynApi, desired: &DesiredRelease<Value>) -> Option<bool> {
     // Use the cluster's own root CA, because the kubeconfig's CA may be that of a proxy in front of
     // several clusters.
     let root: ConfigMap = resources(api, Some(&desired.namespace))
@@ -76,14 +76,14 @@ async fn is_on_cluster_network(api: &dyn DynApi, desired: &Desired<Value>) -> Op
     Some(handshake(&encryption, (host, port)).await.is_some())
 }
 
-fn trusting(pem: &[u8]) -> Option<Encryption> {
+fn trusting(pem: &[u8]) -> Option<TlsClientConfig> {
     let certificates = CertificateDer::pem_slice_iter(pem).flatten().collect();
-    Encryption::trusting(&Authorities::new(certificates).ok()?, None).ok()
+    TlsClientConfig::trusting(&TrustedCas::new(certificates).ok()?, None).ok()
 }
 
 /// The certificate of a server that completes a handshake.
 async fn handshake(
-    encryption: &Encryption,
+    encryption: &TlsClientConfig,
     address: impl ToSocketAddrs,
 ) -> Option<CertificateDer<'static>> {
     let connecting = async { encryption.over(TcpStream::connect(address).await?).await };

@@ -17,21 +17,16 @@ use std::time::Duration;
 
 use midships_client_kubernetes::Client;
 use midships_client_rocketmq::system::is_system_topic;
-use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
+use midships_operations_rocketmq::copies::comparison::{ReplicaComparison, ReplicaMismatchKind};
 use tokio::time::sleep;
 
 use self::listing::VolumeListing;
 pub(crate) use self::losses::{LostTopicsAndQueues, losses};
 pub use self::peer::BrokerConnection;
-/// The former name of [`BrokerConnection`].
-pub use self::peer::BrokerConnection as Peer;
 use self::queues::{QueueDeviation, QueueOffsetRange, QueuesByTopic};
 pub use self::tables::BrokerMetadata;
-/// The former name of [`BrokerMetadata`].
-pub use self::tables::BrokerMetadata as Tables;
-#[doc(hidden)]
 pub use self::totals::totals;
-use crate::api::{Refusal, Result};
+use crate::api::{Result, UserFacingError};
 
 const CATCH_UP_POLLS: u32 = 40;
 const POLL: Duration = Duration::from_millis(250);
@@ -144,13 +139,15 @@ impl ReplicaPair<'_> {
         suspect: &DifferingQueue,
         survey: &QueueComparison,
         has_lost: bool,
-    ) -> &'static [Mismatch] {
+    ) -> &'static [ReplicaMismatchKind] {
         let (topic, [own, copy]) = (&suspect.topic, suspect.ends);
         let first = match (suspect.deviation, copy.first.or(copy.last)) {
-            (QueueDeviation::Short, _) if !survey.has_caught_up => return &[Mismatch::Unproven],
-            (QueueDeviation::Fuller, _) => return &[Mismatch::Surplus],
+            (QueueDeviation::Short, _) if !survey.has_caught_up => {
+                return &[ReplicaMismatchKind::Unproven];
+            }
+            (QueueDeviation::Fuller, _) => return &[ReplicaMismatchKind::Surplus],
             (QueueDeviation::Older, Some(first)) => first,
-            _ => return &[Mismatch::Stale],
+            _ => return &[ReplicaMismatchKind::Stale],
         };
         // Look for signs that the master lost data, rather than that the topic was deleted. A
         // deletion resets all queues of the topic, and since RocketMQ 5.2 also removes the consumer
@@ -160,10 +157,12 @@ impl ReplicaPair<'_> {
         let was_read = |group: &String| offsets.offset(group, topic, suspect.id) > Some(own.end);
         let may_have_lost = self.tables.is_at_least(5, 2) && offsets.groups.keys().any(was_read);
         match own.end {
-            0 if has_lost => &[Mismatch::Surplus],
-            _ if has_lost || may_have_lost => &[Mismatch::Surplus, Mismatch::Stale],
-            0 => &[Mismatch::Leftover],
-            _ => &[Mismatch::Stale],
+            0 if has_lost => &[ReplicaMismatchKind::Surplus],
+            _ if has_lost || may_have_lost => {
+                &[ReplicaMismatchKind::Surplus, ReplicaMismatchKind::Stale]
+            }
+            0 => &[ReplicaMismatchKind::Leftover],
+            _ => &[ReplicaMismatchKind::Stale],
         }
     }
 
@@ -174,7 +173,7 @@ impl ReplicaPair<'_> {
         client: &Client,
         [earlier, copy]: [&VolumeListing; 2],
         survey: &QueueComparison,
-        found: &mut Comparison,
+        found: &mut ReplicaComparison,
     ) -> Result<()> {
         for (topic, id) in earlier
             .beyond(copy)
@@ -183,7 +182,7 @@ impl ReplicaPair<'_> {
         {
             found.add_latent(
                 !self.tables.queues.contains_key(topic),
-                Mismatch::Stale,
+                ReplicaMismatchKind::Stale,
                 format!("lacks the files of queue {id} of topic {topic}"),
             );
         }
@@ -200,7 +199,7 @@ impl ReplicaPair<'_> {
                 .and_then(|queues| queues.get(id as usize));
             if ends.map_or_else(|| is_system_topic(topic, |_| false), |it| it.end > 0) {
                 found.add(
-                    Mismatch::Surplus,
+                    ReplicaMismatchKind::Surplus,
                     format!(
                         "has the files of queue {id} of topic {topic}, which the master has lost"
                     ),
@@ -209,7 +208,7 @@ impl ReplicaPair<'_> {
                 found.leftovers.insert(format!("{topic}/{id}"));
                 found.add_latent(
                     true,
-                    Mismatch::Leftover,
+                    ReplicaMismatchKind::Leftover,
                     format!("still has queue {id} of the deleted topic {topic}"),
                 );
             }
@@ -224,7 +223,7 @@ async fn list(
     tables: &BrokerMetadata,
     users: &BTreeSet<String>,
 ) -> Result<VolumeListing> {
-    let client = client.ok_or_else(|| Refusal::unusable("commands cannot run in pods"))?;
+    let client = client.ok_or_else(|| UserFacingError::unusable("commands cannot run in pods"))?;
     VolumeListing::read(client, peer.pod, tables, users).await
 }
 
@@ -236,7 +235,7 @@ pub async fn compare(
     client: Option<&Client>,
     replica: BrokerConnection<'_>,
     master: BrokerConnection<'_>,
-) -> Result<Comparison> {
+) -> Result<ReplicaComparison> {
     let (copy, tables) = (
         BrokerMetadata::read(replica).await?,
         BrokerMetadata::read(master).await?,
@@ -286,12 +285,12 @@ pub async fn compare(
             || earlier.is_thinned(topic, &pair.tables)
             || (own.end == 0 && pair.tables.rules_out_deletion(copy.last));
         for &(mut kind) in pair.classify(suspect, &survey, has_lost) {
-            if kind == Mismatch::Leftover && listed.has(topic, *id) {
+            if kind == ReplicaMismatchKind::Leftover && listed.has(topic, *id) {
                 found.leftovers.insert(format!("{topic}/{id}"));
-            } else if kind == Mismatch::Leftover {
-                kind = Mismatch::Stale;
+            } else if kind == ReplicaMismatchKind::Leftover {
+                kind = ReplicaMismatchKind::Stale;
             }
-            let what = if kind == Mismatch::Surplus {
+            let what = if kind == ReplicaMismatchKind::Surplus {
                 "messages that the master does not serve"
             } else {
                 "other content"
@@ -317,7 +316,7 @@ pub async fn compare(
         // file time, so the rebuilt broker's newer files outlive those of the other brokers.
         found.add_latent(
             is_elected,
-            Mismatch::Stale,
+            ReplicaMismatchKind::Stale,
             "lacks commit log files that have not expired on the master".to_owned(),
         );
     }
@@ -328,12 +327,13 @@ pub async fn compare(
         // In controller mode, also report the user as data that only the replica has. The replica
         // may be a former master, and the only broker on which the user was created.
         if is_elected {
-            found.add(Mismatch::Surplus, text.clone());
+            found.add(ReplicaMismatchKind::Surplus, text.clone());
         }
-        found.add(Mismatch::Stale, text);
+        found.add(ReplicaMismatchKind::Stale, text);
         found.extra_users.insert(user.clone());
     }
     let now = jiff::Timestamp::now().as_millisecond().unsigned_abs();
-    found.is_fetching = found.describe(Mismatch::Lagging).is_some() && now < log.boot + FIRST_FETCH;
+    found.is_fetching =
+        found.describe(ReplicaMismatchKind::Lagging).is_some() && now < log.boot + FIRST_FETCH;
     Ok(found)
 }

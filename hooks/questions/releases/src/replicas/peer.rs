@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use midships_client_rocketmq::commit_log::CommitLog;
 use midships_client_rocketmq::{CallError, Client, MessageReply, MessageRequest, Reply, Request};
 
-use crate::api::{Refusal, Result};
+use crate::api::{Result, UserFacingError};
 
 /// A running RocketMQ broker, with the client and the address that reach it.
 #[derive(Clone, Copy, Debug)]
@@ -26,16 +26,16 @@ impl<'a> BrokerConnection<'a> {
         }
     }
 
-    pub(super) fn failure(self, error: &CallError) -> Refusal {
-        Refusal::unusable(format!(
+    pub(super) fn failure(self, error: &CallError) -> UserFacingError {
+        UserFacingError::unusable(format!(
             "pod {}: {}",
             self.pod,
             error.after_address(self.address)
         ))
     }
 
-    pub(super) fn unreadable(self, what: &str) -> Refusal {
-        Refusal::unusable(format!("pod {} did not report its {what}", self.pod))
+    pub(super) fn unreadable(self, what: &str) -> UserFacingError {
+        UserFacingError::unusable(format!("pod {} did not report its {what}", self.pod))
     }
 
     pub(super) async fn call(self, request: Request) -> Result<Reply> {

@@ -7,8 +7,8 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 use midships_client_rocketmq::fastjson::{self, Value};
 use midships_client_rocketmq::system::{is_system_group, is_system_topic, is_temporary};
 use midships_client_rocketmq::{ConsumerOffsets, DataVersion, ProductVersion, Reply, Request};
-use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
-use midships_operations_rocketmq::copies::queue_ends::Position;
+use midships_operations_rocketmq::copies::comparison::{ReplicaComparison, ReplicaMismatchKind};
+use midships_operations_rocketmq::copies::queue_ends::CommittedOffset;
 
 use super::peer::BrokerConnection;
 use crate::api::Result;
@@ -44,7 +44,6 @@ fn differing<'a>(one: &'a DigestTable, other: &'a DigestTable) -> BTreeSet<&'a S
 
 /// A broker's metadata.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct BrokerMetadata {
     /// The offset of the next message to deliver in each delay level. A RocketMQ 4.x replica
     /// reports the offsets that it had at startup.
@@ -252,14 +251,14 @@ impl BrokerMetadata {
     /// Returns this master's committed consumer offsets that are different or missing on the
     /// replica.
     #[must_use]
-    pub fn unfetched_offsets(&self, replica: &Self) -> Vec<Position> {
+    pub fn unfetched_offsets(&self, replica: &Self) -> Vec<CommittedOffset> {
         self.commits()
             .filter(|(group, topic, id, offset)| {
                 self.serves(group, topic)
                     && replica.offsets.offset(group, topic, *id) != Some(*offset)
             })
             .filter_map(|(group, topic, id, offset)| {
-                Some(Position::new(
+                Some(CommittedOffset::new(
                     group,
                     (topic.clone(), id),
                     offset.try_into().ok()?,
@@ -285,8 +284,8 @@ impl BrokerMetadata {
 
     /// Compares this master's tables with a replica's. The replica must have been read first, so that it cannot appear to be ahead.
     #[must_use]
-    pub fn compare(&self, replica: &Self) -> Comparison {
-        let mut found = Comparison::default();
+    pub fn compare(&self, replica: &Self) -> ReplicaComparison {
+        let mut found = ReplicaComparison::default();
         found.has_timers = self.timers.is_some();
         for (what, own, copy) in [
             ("topic", &self.topics, &replica.topics),
@@ -299,7 +298,7 @@ impl BrokerMetadata {
                     || own.contains_key(name) != copy.contains_key(name)
                 {
                     found.add(
-                        Mismatch::Lagging,
+                        ReplicaMismatchKind::Lagging,
                         format!("has not fetched the last change of {what} {name}"),
                     );
                 }
@@ -307,13 +306,13 @@ impl BrokerMetadata {
         }
         if self.version == replica.version && self.request_modes != replica.request_modes {
             found.add(
-                Mismatch::Lagging,
+                ReplicaMismatchKind::Lagging,
                 "has not fetched which groups use pop consumption".to_owned(),
             );
         }
         for name in differing(&self.static_topics, &replica.static_topics) {
             found.add(
-                Mismatch::Stale,
+                ReplicaMismatchKind::Stale,
                 format!("lacks the current mapping of static topic {name}"),
             );
         }
@@ -325,7 +324,7 @@ impl BrokerMetadata {
                 .filter(|name| own.contains_key(*name))
             {
                 found.add(
-                    Mismatch::Stale,
+                    ReplicaMismatchKind::Stale,
                     format!("lacks the master's version of {what} {name}"),
                 );
             }
@@ -343,12 +342,12 @@ impl BrokerMetadata {
                 .is_none_or(|topics| !topics.contains_key(topic))
             {
                 let text = format!("still has a deleted offset of group {group} in topic {topic}");
-                found.add_latent(!self.serves(group, topic), Mismatch::Stale, text);
+                found.add_latent(!self.serves(group, topic), ReplicaMismatchKind::Stale, text);
             }
         }
         if replica.has_forbidden_reads && !self.has_forbidden_reads {
             found.add(
-                Mismatch::Stale,
+                ReplicaMismatchKind::Stale,
                 "still forbids a group to read a topic".to_owned(),
             );
         }
@@ -363,7 +362,7 @@ impl BrokerMetadata {
             ),
         ] {
             if is_used {
-                found.add(Mismatch::Unreplicated, what.to_owned());
+                found.add(ReplicaMismatchKind::Unreplicated, what.to_owned());
             }
         }
         found
@@ -397,29 +396,35 @@ mod tests {
     #[test]
     fn each_change_on_the_master_is_found_with_what_repairs_it() {
         let replica = tables(|_| {});
-        assert_eq!(replica.compare(&replica), Comparison::default());
-        let cases: [(Change, Mismatch); 7] = [
+        assert_eq!(replica.compare(&replica), ReplicaComparison::default());
+        let cases: [(Change, ReplicaMismatchKind); 7] = [
             (
                 |it| it.topics.extend([("t".to_owned(), 2)]),
-                Mismatch::Lagging,
+                ReplicaMismatchKind::Lagging,
             ),
             (
                 |it| it.groups.extend([("new".to_owned(), 1)]),
-                Mismatch::Lagging,
+                ReplicaMismatchKind::Lagging,
             ),
-            (|it| it.request_modes = 1, Mismatch::Lagging),
-            (|it| it.static_topics.clear(), Mismatch::Stale),
-            (|it| it.offsets.groups.clear(), Mismatch::Stale),
+            (|it| it.request_modes = 1, ReplicaMismatchKind::Lagging),
+            (|it| it.static_topics.clear(), ReplicaMismatchKind::Stale),
+            (|it| it.offsets.groups.clear(), ReplicaMismatchKind::Stale),
             (
                 |it| it.accounts.extend([("user", [("u".to_owned(), 2)].into())]),
-                Mismatch::Stale,
+                ReplicaMismatchKind::Stale,
             ),
-            (|it| it.has_forbidden_reads = true, Mismatch::Unreplicated),
+            (
+                |it| it.has_forbidden_reads = true,
+                ReplicaMismatchKind::Unreplicated,
+            ),
         ];
         for (change, kind) in cases {
             let found = tables(change).compare(&replica);
             assert!(found.describe(kind).is_some(), "{kind:?}: {found:?}");
-            assert_eq!(found.obstacle().is_some(), kind == Mismatch::Stale);
+            assert_eq!(
+                found.obstacle().is_some(),
+                kind == ReplicaMismatchKind::Stale
+            );
         }
     }
 
@@ -444,7 +449,7 @@ mod tests {
         let replica = tables(|it| it.offsets.groups.clear());
         assert_eq!(
             tables(|_| {}).unfetched_offsets(&replica),
-            [Position::new("g", ("t".to_owned(), 0), 5, 0..0)]
+            [CommittedOffset::new("g", ("t".to_owned(), 0), 5, 0..0)]
         );
         assert_eq!(
             tables(|it| it.groups.clear()).unfetched_offsets(&replica),

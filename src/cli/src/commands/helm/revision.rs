@@ -7,7 +7,7 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use flate2::read::GzDecoder;
 use midships_generate::read_yaml;
-use midships_model::input::Input;
+use midships_model::input::HookInput;
 use serde_json::Value;
 
 use super::tools::{ClusterCommandBuilder, json, problem, text};
@@ -100,7 +100,7 @@ impl Revision {
     }
 
     /// The input of the hook Jobs, unless the chart has none or is too new for this program.
-    pub fn input(&self) -> Option<Input> {
+    pub fn input(&self) -> Option<HookInput> {
         self.objects.iter().chain(&self.hooks).find_map(hook_input)
     }
 
@@ -118,6 +118,6 @@ impl Revision {
 }
 
 /// Reads the input of the hook Jobs from an object, if it is their ConfigMap.
-pub fn hook_input(object: &Value) -> Option<Input> {
-    Input::read(&|key| object["data"][key].as_str().map(str::to_owned)).ok()
+pub fn hook_input(object: &Value) -> Option<HookInput> {
+    HookInput::read(&|key| object["data"][key].as_str().map(str::to_owned)).ok()
 }

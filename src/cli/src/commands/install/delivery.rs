@@ -6,10 +6,10 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use midships_generate::{Chart, OutputPlan, OwnImage, published_charts};
+use midships_generate::{Chart, MidshipsImage, OutputPlan, published_charts};
 use midships_publish::{
-    Artifact, CredentialsSource, Destination, Image, OverwritePolicy, Program, Registry, TagState,
-    Timestamp,
+    Artifact, CredentialsSource, Destination, Image, OverwritePolicy, PublishedProgram, Registry,
+    TagState, Timestamp,
 };
 use snafu::ResultExt;
 
@@ -169,7 +169,7 @@ impl ChartDelivery {
                     .manifest()
                     .digest()
                     .trim_start_matches("sha256:");
-                let default = OwnImage {
+                let default = MidshipsImage {
                     field: own_images::field(program),
                     repository: format!("{LOADED_PREFIX}{}", program.repository()),
                     tag: format!("{}-{digest:.12}", image.artifact().tag()),
@@ -279,22 +279,22 @@ async fn push_missing(
 }
 
 /// The programs whose images are delivered, starting with the hook.
-fn programs(options: &InstallOptions) -> impl Iterator<Item = Program> {
-    let console = (options.chart == CONSOLE_CHART).then_some(Program::Console);
-    [Program::Hook].into_iter().chain(console)
+fn programs(options: &InstallOptions) -> impl Iterator<Item = PublishedProgram> {
+    let console = (options.chart == CONSOLE_CHART).then_some(PublishedProgram::Console);
+    [PublishedProgram::Hook].into_iter().chain(console)
 }
 
 /// Builds the images of the hook or the console. If the node architectures (`wanted`) are known, at
 /// least one image must match them.
 fn build(
-    program: Program,
+    program: PublishedProgram,
     wanted: &BTreeSet<&str>,
     options: &InstallOptions,
     printer: &mut Printer<'_>,
 ) -> Result<Vec<Image>, Error> {
     let name = program.repository();
     let paths = match program {
-        Program::Hook if !options.hook_image.is_empty() => options.hook_image.clone(),
+        PublishedProgram::Hook if !options.hook_image.is_empty() => options.hook_image.clone(),
         _ => own_images::find(program)?,
     };
     printer.note(format_args!("Preparing the {name} image"));
@@ -321,7 +321,7 @@ fn build(
 /// Generates the offering's chart if one is given. Otherwise generates all built-in charts that can
 /// use these images, so that later `helm install` commands find them too.
 fn generate(
-    defaults: &[OwnImage],
+    defaults: &[MidshipsImage],
     options: &InstallOptions,
     printer: &mut Printer<'_>,
 ) -> Result<Vec<Chart>, Error> {

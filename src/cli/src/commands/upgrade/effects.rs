@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use midships_generate::{Masker, shown, write_yaml};
 use midships_model::charts;
-use midships_model::input::Input;
+use midships_model::input::HookInput;
 use midships_model::view::ReleaseValues;
 use serde_json::{Value, json};
 
@@ -83,7 +83,10 @@ pub fn add_objects(old: &Revision, new: &Revision, live: &[Value], preview: &mut
         due.extend(manifests::pods(&edited).into_keys());
     }
     let input = new.input();
-    let values = input.as_ref().map(Input::all_values).unwrap_or_default();
+    let values = input
+        .as_ref()
+        .map(HookInput::all_values)
+        .unwrap_or_default();
     let kept =
         (ReleaseValues::of(&values).brokers().allow_restart() == Some(false)).then_some("broker");
     let pods = PodChanges::between(&old.objects, &new.objects, &due, kept);
@@ -110,7 +113,11 @@ pub fn add_objects(old: &Revision, new: &Revision, live: &[Value], preview: &mut
 }
 
 /// Adds the risks of restarts that no changed value explains, such as one that is still due. They are those of any restarting change.
-fn add_restart_risks(input: &Input, components: &BTreeSet<String>, preview: &mut UpgradePreview) {
+fn add_restart_risks(
+    input: &HookInput,
+    components: &BTreeSet<String>,
+    preview: &mut UpgradePreview,
+) {
     let old = input.all_values();
     let mut new = old.clone();
     for (component, group) in [("server", "server"), ("broker", "brokers")] {

@@ -3,7 +3,7 @@
 //! Helm has no usable copy of such a chart, so the current values come from the hook's ConfigMap in the cluster.
 
 use midships_generate::{ValuesFiles, has_secret, read_yaml, write_yaml};
-use midships_model::input::Input;
+use midships_model::input::HookInput;
 use serde_json::{Value, json};
 
 use super::preview::UpgradePreview;
@@ -16,7 +16,7 @@ use crate::commands::{Error, read_text, set_flags};
 pub struct AppliedChart {
     /// The ConfigMap of the post-upgrade Job.
     pub object: Value,
-    pub input: Input,
+    pub input: HookInput,
 }
 
 impl AppliedChart {
@@ -101,7 +101,7 @@ pub fn preview(
         texts.push(&flags);
         merged(&texts)
     };
-    let placed: Vec<(Vec<String>, &Input)> = charts
+    let placed: Vec<(Vec<String>, &HookInput)> = charts
         .iter()
         .map(|chart| (chart.keys(stored), &chart.input))
         .collect();

@@ -1,7 +1,8 @@
 //! The preview of an upgrade, as text and as JSON.
 
 use midships_generate::{
-    Change, ChangePreview, Effect, Masker, Risk, RiskKind, UpgradeSide, change, shown, write_yaml,
+    ChangeEffect, ChangePreview, FieldChange, Masker, RiskKind, UpgradeRisk, UpgradeSide, change,
+    shown, write_yaml,
 };
 use serde::Serialize;
 use serde_json::Value;
@@ -22,10 +23,10 @@ const OWN_VERSION: &str = env!("CARGO_PKG_VERSION");
 #[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct UpgradePreview {
-    pub changes: Vec<Change>,
+    pub changes: Vec<FieldChange>,
     /// Changed values whose effect is unknown or follows from `changes`, such as the size of an offering.
     pub other_changes: Vec<ChangedValue>,
-    pub risks: Vec<Risk>,
+    pub risks: Vec<UpgradeRisk>,
     /// `None` if the manifests were not rendered.
     pub pods: Option<PodChanges>,
     /// The kind and name of each object that Helm deletes.
@@ -87,7 +88,7 @@ impl UpgradePreview {
                 let refused = found
                     .changes
                     .iter()
-                    .filter(|change| change.effect == Effect::Refused);
+                    .filter(|change| change.effect == ChangeEffect::Refused);
                 (self.predicted)
                     .extend(refused.map(|change| format!("{}: {}", change.path, change.text)));
                 self.changes.extend(found.changes);
@@ -136,7 +137,7 @@ impl UpgradePreview {
             );
             self.risks.insert(
                 0,
-                Risk {
+                UpgradeRisk {
                     kind: RiskKind::DataLoss,
                     paths: claims,
                     text,
@@ -149,7 +150,7 @@ impl UpgradePreview {
 
     /// Whether the upgrade gives pods new PVCs.
     pub fn replaces_volumes(&self) -> bool {
-        let effect = Effect::Operation("replace_volumes".to_owned());
+        let effect = ChangeEffect::Operation("replace_volumes".to_owned());
         self.changes.iter().any(|change| change.effect == effect)
     }
 
@@ -163,7 +164,7 @@ impl UpgradePreview {
     pub fn add_other_changes(&mut self, old: &Value, new: &Value) {
         for (path, sides) in differences(old, new) {
             let covers =
-                |change: &Change| format!("{path}.").starts_with(&format!("{}.", change.path));
+                |change: &FieldChange| format!("{path}.").starts_with(&format!("{}.", change.path));
             if !self.changes.iter().any(covers) {
                 let mut masker = Masker::default();
                 let [old, new] =

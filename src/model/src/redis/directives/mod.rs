@@ -21,7 +21,6 @@ const BUFFER_LIMIT: &str = "client-output-buffer-limit";
 
 /// Why a server does not start with a directive.
 #[derive(Clone, Debug, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct DirectiveProblem {
     /// [`DIRECTIVE_IS_KNOWN`] or [`DIRECTIVE_VALUE_PARSES`].
     pub rule: &'static str,
@@ -30,9 +29,6 @@ pub struct DirectiveProblem {
     /// Whether the directive table proves that the version's official image rejects the directive.
     pub is_certain: bool,
 }
-
-/// The former name of [`DirectiveProblem`].
-pub use self::DirectiveProblem as Problem;
 
 fn lines() -> impl Iterator<Item = &'static str> {
     let lines = include_str!("table.txt").lines();

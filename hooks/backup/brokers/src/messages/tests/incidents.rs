@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 
 use midships_backup::waiting::locked;
-use midships_client_rocketmq::commit_log::Splitter;
+use midships_client_rocketmq::commit_log::RecordSplitter;
 use serde_json::json;
 
 use super::super::format::{
@@ -84,7 +84,7 @@ impl Source {
 
     /// Ends a second with a sample.
     fn tick(&mut self, interval: StateSinceLastSample) {
-        let mut log = Splitter::new(self.broker.recorded as u64);
+        let mut log = RecordSplitter::new(self.broker.recorded as u64);
         log.push(&self.broker.log[self.broker.recorded..]);
         while let Some((_, record)) = log.take(u64::MAX).unwrap() {
             record.inspect(|record| locked(&self.watch).note(record));

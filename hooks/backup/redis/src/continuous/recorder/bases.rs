@@ -9,7 +9,7 @@ use midships_backup::continuous::recorder::{
 };
 use midships_backup::continuous::{BaseBackup, StreamPosition, now};
 use midships_backup::manifest::{BackupContents, BackupFile};
-use midships_engine::task::{Control, TaskOptions};
+use midships_engine::task::{TaskHandle, TaskOptions};
 
 use super::site::RecorderStatusReporter;
 use crate::connection::unavailable;
@@ -81,7 +81,7 @@ impl BaseBackupTaker<'_> {
 
     /// Takes a base backup. Returns its ID, the earliest time that it can restore, and the total
     /// memory that the servers use.
-    fn take(&self, control: &Control) -> Result<(String, i64, u64)> {
+    fn take(&self, control: &TaskHandle) -> Result<(String, i64, u64)> {
         let servers = self.reporter.site.servers()?;
         // Read the log's segment count before the snapshots start, so that every write after them
         // is in this segment or a later one.

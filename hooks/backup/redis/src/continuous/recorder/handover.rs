@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use midships_backup::Result;
-use midships_backup::continuous::recorder::Handover;
-use midships_backup::continuous::{Buffer, RecordingDirectory, now};
+use midships_backup::continuous::recorder::RoleChangeProgress;
+use midships_backup::continuous::{RecordingDirectory, SegmentBuffer, now};
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
-use midships_model::redis::other_site::Presence;
+use midships_engine::task::TaskHandle;
+use midships_model::redis::other_site::SiteStatus;
 
 use super::site::RecorderStatusReporter;
 use super::tap::PATIENCE;
@@ -18,7 +18,7 @@ pub(super) const BECAME_STANDBY: &str = "the release became a standby";
 const POLL: Duration = Duration::from_secs(1);
 
 /// Waits while the servers are a standby, and returns whether they were one.
-pub(super) fn wait_while_standby(control: &Control, reporter: &RecorderStatusReporter) -> bool {
+pub(super) fn wait_while_standby(control: &TaskHandle, reporter: &RecorderStatusReporter) -> bool {
     let (mut has_rested, mut is_marked) = (false, false);
     let mut published = None;
     while !reporter.site.is_stopping()
@@ -39,12 +39,12 @@ pub(super) fn wait_while_standby(control: &Control, reporter: &RecorderStatusRep
         // could still be a master.
         let is_standby = found.iter().filter(|it| it.is_fed()).count() == servers.addresses.len();
         if let Some(record) = record {
-            let presence = Presence::of(&record, now());
+            let presence = SiteStatus::of(&record, now());
             let mut outcome = || {
                 // A site that has already reported itself as a standby remains one while some of its servers are down.
                 let was_standby = published
                     .as_ref()
-                    .is_some_and(|it: &Presence| !it.is_promoted);
+                    .is_some_and(|it: &SiteStatus| !it.is_promoted);
                 if presence.is_promoted
                     || is_standby
                     || (was_standby && found.iter().all(Server::is_fed))
@@ -63,7 +63,7 @@ pub(super) fn wait_while_standby(control: &Control, reporter: &RecorderStatusRep
         std::thread::sleep(if is_marked { POLL / 2 } else { POLL / 4 });
     }
     if has_rested {
-        reporter.update(|status| *status.handover_mut() = Handover::default());
+        reporter.update(|status| *status.handover_mut() = RoleChangeProgress::default());
         reporter.outcome("handover", &Ok(()));
     }
     has_rested
@@ -72,12 +72,12 @@ pub(super) fn wait_while_standby(control: &Control, reporter: &RecorderStatusRep
 /// Stores the site's presence (its standby heartbeat), unless the last stored one is recent and has the same content.
 fn publish(
     reporter: &RecorderStatusReporter,
-    presence: &Presence,
-    last: &mut Option<Presence>,
+    presence: &SiteStatus,
+    last: &mut Option<SiteStatus>,
 ) -> Result<()> {
     let is_stored = last.as_ref().is_some_and(|last| {
         (last.is_promoted, &last.follows) == (presence.is_promoted, &presence.follows)
-            && presence.updated - last.updated < Presence::INTERVAL
+            && presence.updated - last.updated < SiteStatus::INTERVAL
     });
     if !is_stored {
         // Forget the last stored heartbeat first, because a write that fails may still have
@@ -97,7 +97,7 @@ fn publish(
 
 /// Records in this installation's newest recording that it ended because the site was demoted to a
 /// standby.
-fn mark_chain_demoted(control: &Control, reporter: &RecorderStatusReporter) -> Result<()> {
+fn mark_chain_demoted(control: &TaskHandle, reporter: &RecorderStatusReporter) -> Result<()> {
     let destination = reporter.destination()?;
     let newest = RecordingDirectory::beside(&destination.store)?
         .timeline()?
@@ -113,7 +113,7 @@ fn mark_chain_demoted(control: &Control, reporter: &RecorderStatusReporter) -> R
         // On write-once storage, the recording's state (its head) can only be updated by appending
         // a segment, so append an empty one.
         let directory = &reporter.settings().directory;
-        let empty = Buffer::new(directory).map_err(|error| {
+        let empty = SegmentBuffer::new(directory).map_err(|error| {
             Problem::new(directory.display(), error, "check the recorder's disk")
         })?;
         chain.head.segments += 1;

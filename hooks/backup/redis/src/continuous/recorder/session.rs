@@ -8,7 +8,7 @@ use midships_backup::Result;
 use midships_backup::continuous::recorder::{FullCopyBackoff, LogChainWriter, microseconds};
 use midships_backup::continuous::{RecordingMetadata, StreamPosition, now};
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use super::backlogs;
 use super::bases::BaseBackupTaker;
@@ -94,7 +94,7 @@ impl<'a> ReplicationSession<'a> {
 
     /// Records until the chain ends or the recorder stops. Returns once the queued segments are
     /// uploaded.
-    pub fn run(&self, control: &Control, pacing: &mut FullCopyBackoff) {
+    pub fn run(&self, control: &TaskHandle, pacing: &mut FullCopyBackoff) {
         let Self { reporter, writer } = self;
         let shards = writer.queue.state().head.cursors.len();
         let taps: Vec<_> = (0..shards)
@@ -112,7 +112,7 @@ impl<'a> ReplicationSession<'a> {
     }
 
     /// Returns whether the log has every write from before this call.
-    fn confirm(&self, control: &Control, taps: &[ShardRecorder]) -> Result<bool> {
+    fn confirm(&self, control: &TaskHandle, taps: &[ShardRecorder]) -> Result<bool> {
         let (time, before) = (now(), self.writer.queue.state().head.cursors.clone());
         let servers = self.reporter.site.servers()?;
         let (found, shards) = servers.survey(Some(PATIENCE));

@@ -3,9 +3,9 @@
 use std::ops::Deref;
 
 use midships_backup::Result;
-use midships_backup::continuous::recorder::{self, Host, RecorderLimits, RecordingStatus};
+use midships_backup::continuous::recorder::{self, RecorderHost, RecorderLimits, RecordingStatus};
 use midships_backup::draft::BackupDestination;
-use midships_model::redis::cluster_standby::Record;
+use midships_model::redis::cluster_standby::StandbyRecord;
 
 use crate::ServerEndpoints;
 
@@ -38,7 +38,7 @@ pub trait RecorderEnvironment: Sync {
     }
 
     /// The current state of a Redis Cluster that has a site role, if it can be read.
-    fn site_record(&self) -> Option<Record> {
+    fn site_record(&self) -> Option<StandbyRecord> {
         None
     }
 
@@ -51,7 +51,7 @@ pub trait RecorderEnvironment: Sync {
 
 struct RedisRecorderHost<'a>(&'a dyn RecorderEnvironment);
 
-impl Host for RedisRecorderHost<'_> {
+impl RecorderHost for RedisRecorderHost<'_> {
     fn settings(&self) -> &RecorderLimits {
         self.0.settings()
     }

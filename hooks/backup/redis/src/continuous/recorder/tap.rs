@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use midships_backup::Result;
 use midships_backup::continuous::recorder::SegmentQueue;
 use midships_backup::continuous::{ReplicationFrame, StreamPosition};
-use midships_client_redis::Information;
+use midships_client_redis::InfoFields;
 
 use super::keepalive::is_keepalive;
 use super::site::RecorderStatusReporter;
@@ -29,7 +29,7 @@ const ACK_INTERVAL: Duration = Duration::from_millis(500);
 const MAX_LAG: u64 = 16 << 20;
 
 /// Whether a server can continue the stream from the cursor: the replication ID matches, and the backlog reaches back far enough.
-fn has_history(info: &Information, cursor: &StreamPosition) -> bool {
+fn has_history(info: &InfoFields, cursor: &StreamPosition) -> bool {
     let (next, id) = (Some(cursor.offset + 1), Some(cursor.id.as_str()));
     let is_same = info.text("master_replid") == id
         || (info.text("master_replid2") == id && next <= info.value("second_repl_offset"));
@@ -40,7 +40,7 @@ fn has_history(info: &Information, cursor: &StreamPosition) -> bool {
 
 /// Whether the server would count the recorder's connection as a replica for
 /// `min-replicas-to-write`, which would weaken that guarantee.
-fn would_count(info: &Information) -> bool {
+fn would_count(info: &InfoFields) -> bool {
     info.text("role") == Some("master") && info.text(GOOD_REPLICAS).is_some()
 }
 
@@ -208,7 +208,7 @@ impl<'a> ShardRecorder<'a> {
         let (client, cursor) = (self.reporter.site.servers()?.client, self.cursor());
         let mut connection = Connection::open_within(&client, address, Some(PATIENCE))?;
         let (mut info, began) = (status(&mut connection)?, Instant::now());
-        let is_behind = |info: &Information| info.value("master_repl_offset") < Some(cursor.offset);
+        let is_behind = |info: &InfoFields| info.value("master_repl_offset") < Some(cursor.offset);
         while has_history(&info, &cursor) && is_behind(&info) && began.elapsed() < POLL {
             sleep(BATCH);
             info = status(&mut connection)?;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use crate::pattern::quoted_key_name;
 
@@ -32,7 +32,7 @@ impl FailedCommands {
     }
 
     /// Records a failed command, and logs its keys unless they were logged before.
-    pub fn add(&mut self, control: &Control, command: &[u8], keys: Vec<String>) {
+    pub fn add(&mut self, control: &TaskHandle, command: &[u8], keys: Vec<String>) {
         let command = command.escape_ascii().to_string();
         for key in keys {
             if !self.is_full() && !self.keys.contains(&key) {

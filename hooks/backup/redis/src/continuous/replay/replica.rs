@@ -13,9 +13,9 @@ use midships_backup::Result;
 use midships_backup::codec::damaged;
 use midships_backup::manifest::BackupFile;
 use midships_backup::source::RestoreSource;
-use midships_client_redis::Information;
+use midships_client_redis::InfoFields;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use super::failures::{FailedCommands, MAX_KEYS};
 use super::script::{CommandBatch, ReplayScript};
@@ -51,7 +51,7 @@ pub(super) struct BaseShardSnapshot<'a> {
 
 /// A temporary server and its replication link. The server provides a snapshot only while the link is up.
 pub(super) struct ReplayServer<'a> {
-    control: &'a Control,
+    control: &'a TaskHandle,
     pub server: TemporaryServer,
     feeder: ReplicaFeeder<'a, TcpStream>,
     admin: Connection,
@@ -61,7 +61,7 @@ pub(super) struct ReplayServer<'a> {
 impl<'a> ReplayServer<'a> {
     /// Returns a server that has applied the whole script.
     pub fn replay(
-        control: &'a Control,
+        control: &'a TaskHandle,
         shard: BaseShardSnapshot,
         failures: &mut FailedCommands,
     ) -> Result<Self> {
@@ -87,7 +87,7 @@ impl<'a> ReplayServer<'a> {
         }
     }
 
-    fn load(control: &'a Control, shard: BaseShardSnapshot) -> Result<Self> {
+    fn load(control: &'a TaskHandle, shard: BaseShardSnapshot) -> Result<Self> {
         let (listener, password) = (
             TcpListener::bind("127.0.0.1:0").map_err(unusable)?,
             random_word().map_err(unusable)?,
@@ -195,7 +195,7 @@ impl<'a> ReplayServer<'a> {
         put_command(&mut request, &["REPLCONF", "GETACK", "*"]);
         self.feeder.send(&request)?;
         self.feeder.await_applied(offset)?;
-        let statistics = Information::of(&self.admin.call(&["INFO", "stats"])?);
+        let statistics = InfoFields::of(&self.admin.call(&["INFO", "stats"])?);
         let errors = statistics
             .value("unexpected_error_replies")
             .ok_or_else(|| {
@@ -206,7 +206,7 @@ impl<'a> ReplayServer<'a> {
     }
 }
 
-fn accept(control: &Control, listener: &TcpListener) -> Result<TcpStream> {
+fn accept(control: &TaskHandle, listener: &TcpListener) -> Result<TcpStream> {
     let mut accepted = Err(io::ErrorKind::TimedOut.into());
     threads::poll(control, Instant::now() + CONNECT_TIMEOUT, &mut || {
         accepted = listener.accept();
@@ -224,7 +224,7 @@ fn accept(control: &Control, listener: &TcpListener) -> Result<TcpStream> {
 
 /// Replaces a connection error with the reason why the server stopped. Storage errors are returned unchanged.
 pub(super) fn with_exit_reason(
-    control: &Control,
+    control: &TaskHandle,
     server: &TemporaryServer,
     problem: Problem,
 ) -> Problem {

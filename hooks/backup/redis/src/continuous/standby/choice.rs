@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use midships_backup::continuous::{BaseBackup, LogChain};
 use midships_backup::manifest::BackupFile;
-use midships_client_redis::size::Size;
-use midships_model::redis::cluster_standby::{ANY_CHAIN, Cause, StandbyProblem};
+use midships_client_redis::size::DataSetSize;
+use midships_model::redis::cluster_standby::{ANY_CHAIN, ProblemCause, StandbyProblem};
 
 use super::observation::{DatasetState, StandbyObservation};
 use crate::backup::PERMANENT_KEYS;
@@ -173,7 +173,7 @@ fn check(seen: &StandbyObservation, chain: &LogChain, base: &BaseBackup) -> Base
         "{keep}, set replication.role to Primary and replication.forcePromotion to true. To discard it, set \
          replication.discardLocalData to {again}true"
     );
-    let mut trouble = StandbyProblem::new(Cause::Declined, "replication", why, remedy);
+    let mut trouble = StandbyProblem::new(ProblemCause::Declined, "replication", why, remedy);
     trouble.chain.clone_from(&chain.id);
     BaseBackupVerdict::Failed(trouble)
 }
@@ -188,7 +188,7 @@ fn base_incompatibility(
     let (contents, own) = (&base.manifest.contents, seen.settings().shards());
     let misconfigured = |field, why: String, remedy: String| {
         Some(StandbyProblem::new(
-            Cause::Misconfigured,
+            ProblemCause::Misconfigured,
             field,
             why,
             remedy,
@@ -225,9 +225,9 @@ fn base_incompatibility(
     )
 }
 
-fn size_of(object: &BackupFile) -> Size {
+fn size_of(object: &BackupFile) -> DataSetSize {
     let keys = object.items.unwrap_or(u64::from(u32::MAX));
-    Size::new(
+    DataSetSize::new(
         keys,
         detail(object, PERMANENT_KEYS),
         MemoryUsage::recorded(object).map(|usage| usage.data),
@@ -239,7 +239,7 @@ fn size_of(object: &BackupFile) -> Size {
 /// The totals can hide one empty shard among many, so single shards are compared too, unless their slots have moved.
 fn loss(seen: &StandbyObservation, copy: &[&DatasetState], base: &BaseBackup) -> Option<String> {
     let objects = &base.manifest.contents.objects;
-    let total: Size = copy.iter().map(|data| data.size).sum();
+    let total: DataSetSize = copy.iter().map(|data| data.size).sum();
     total
         .loss_in(objects.iter().map(size_of).sum())
         .or_else(|| {

@@ -10,8 +10,8 @@ use midships_backup::codec::damaged;
 use midships_backup::continuous::{BaseBackup, LogChain};
 use midships_backup::source::RestoreSource;
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
-use midships_model::redis::cluster_standby::Stream;
+use midships_engine::task::TaskHandle;
+use midships_model::redis::cluster_standby::DataOrigin;
 use secrecy::ExposeSecret;
 
 use super::shared::{
@@ -36,7 +36,7 @@ fn closed(why: impl std::fmt::Display) -> Problem {
 }
 
 /// Serves a connection until it fails, or the server needs a different stream. The server then reconnects.
-pub(super) fn serve(control: &Control, shared: &SharedState, socket: TcpStream) {
+pub(super) fn serve(control: &TaskHandle, shared: &SharedState, socket: TcpStream) {
     let settings = shared.site.settings();
     let mut session = match ReplicationLinkSession::accept(control, shared, socket) {
         Ok(session) => session,
@@ -54,7 +54,7 @@ pub(super) fn serve(control: &Control, shared: &SharedState, socket: TcpStream) 
 }
 
 struct ReplicationLinkSession<'a> {
-    control: &'a Control,
+    control: &'a TaskHandle,
     shared: &'a SharedState<'a>,
     feeder: ReplicaFeeder<'a, Box<dyn ReplicaConnection>>,
     socket: Arc<TcpStream>,
@@ -95,7 +95,7 @@ impl LogCursor {
 
 impl<'a> ReplicationLinkSession<'a> {
     fn accept(
-        control: &'a Control,
+        control: &'a TaskHandle,
         shared: &'a SharedState<'a>,
         socket: TcpStream,
     ) -> Result<Self> {
@@ -160,7 +160,7 @@ impl<'a> ReplicationLinkSession<'a> {
 
     fn stream(&self, plan: &ReplicationInstructions) -> String {
         let source = &self.shared.site.settings().source;
-        Stream::new(source, &plan.chain.id, self.member.shard, plan.shards()).id()
+        DataOrigin::new(source, &plan.chain.id, self.member.shard, plan.shards()).id()
     }
 
     /// Whether the server has yet to load this base backup. The coordinator's instructions can be a

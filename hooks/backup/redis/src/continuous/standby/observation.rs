@@ -4,9 +4,9 @@ use std::time::{Duration, Instant};
 
 use midships_backup::Result;
 use midships_backup::continuous::now;
-use midships_client_redis::size::Size;
-use midships_client_redis::{Client, Information};
-use midships_model::redis::cluster_standby::{Record, StandbyStatus, Stream};
+use midships_client_redis::size::DataSetSize;
+use midships_client_redis::{Client, InfoFields};
+use midships_model::redis::cluster_standby::{DataOrigin, StandbyRecord, StandbyStatus};
 
 use super::shared::{AppliedPosition, RecordingState, ReplicationLinkState, SharedState};
 use super::site::{StandbyEnvironment, StandbyServer, StandbySettings};
@@ -22,12 +22,12 @@ const RECONNECT: u32 = 5;
 
 /// The data of a standby server that is not loading.
 pub(super) struct DatasetState {
-    pub info: Information,
+    pub info: InfoFields,
     /// The recorded stream that the data came from; `None` for data that did not come from a
     /// recording.
-    pub stream: Option<Stream>,
+    pub stream: Option<DataOrigin>,
     pub offset: u64,
-    pub size: Size,
+    pub size: DataSetSize,
 }
 
 pub(super) struct ObservedServer<'a> {
@@ -103,12 +103,12 @@ fn query(shared: &SharedState, client: &Client, index: usize) -> Result<Option<D
             connection.call(words)?;
         }
     }
-    let mut size = Size::of(&info);
+    let mut size = DataSetSize::of(&info);
     size.bytes = Some(MemoryUsage::of(&info).data);
     Ok(is_settled.then(|| DatasetState {
         stream: info
             .text("master_replid")
-            .and_then(Stream::parse)
+            .and_then(DataOrigin::parse)
             .filter(|it| it.shard == member.shard),
         offset: info.value("master_repl_offset").unwrap_or(0),
         size,
@@ -121,7 +121,7 @@ pub(super) struct StandbyObservation<'a> {
     pub now: i64,
     pub recording: &'a RecordingState,
     pub servers: &'a [ObservedServer<'a>],
-    pub record: &'a Record,
+    pub record: &'a StandbyRecord,
     /// The ID of the recording that the standby followed at the previous tick, which has passed the
     /// checks against data loss.
     pub approved: Option<&'a str>,
@@ -142,14 +142,14 @@ impl<'a> StandbyObservation<'a> {
             .filter(move |(_, server)| server.member.shard == shard)
     }
 
-    pub fn streams(&self) -> impl Iterator<Item = &'a Stream> {
+    pub fn streams(&self) -> impl Iterator<Item = &'a DataOrigin> {
         self.servers
             .iter()
             .filter_map(|server| server.data.as_ref()?.stream.as_ref())
     }
 
     /// The newest of the primary's recorded streams whose data a standby server holds.
-    pub fn held(&self) -> Option<&'a Stream> {
+    pub fn held(&self) -> Option<&'a DataOrigin> {
         self.streams()
             .filter(|it| it.is_of(&self.settings().source))
             .max_by_key(|it| &it.chain)

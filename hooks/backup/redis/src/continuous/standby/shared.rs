@@ -9,7 +9,7 @@ use std::time::Instant;
 use midships_backup::codec::DecryptionKeys;
 use midships_backup::continuous::{BaseBackup, LogChain};
 use midships_engine::step::Problem;
-use midships_model::redis::other_site::Presence;
+use midships_model::redis::other_site::SiteStatus;
 
 use super::log::SegmentCache;
 use super::site::StandbyEnvironment;
@@ -21,7 +21,7 @@ use crate::usage::detail;
 pub(super) struct RecordingState {
     /// The primary's chains, oldest first.
     pub chains: Vec<Arc<LogChain>>,
-    pub presence: Option<Presence>,
+    pub presence: Option<SiteStatus>,
     pub identities: DecryptionKeys,
     /// When the last successful listing of all chains began.
     pub listed: Option<Instant>,

@@ -9,12 +9,11 @@ use std::time::Duration;
 use midships_backup::Result;
 use midships_backup::codec::DecryptionKeys;
 use midships_backup::store::Store;
-use midships_client_redis::{Client, Information};
-use midships_model::redis::cluster_standby::{Record, StandbyStatus};
+use midships_client_redis::{Client, InfoFields};
+use midships_model::redis::cluster_standby::{StandbyRecord, StandbyStatus};
 
 /// One server of the standby.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct StandbyServer {
     /// The pod name, which the server announces to the feeder as its `replica-announce-ip`.
     pub pod: String,
@@ -38,7 +37,6 @@ impl StandbyServer {
 
 /// The standby's servers, the feeder's address and the replication timing.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct StandbySettings {
     /// All servers of the standby.
     pub members: Vec<StandbyServer>,
@@ -118,11 +116,10 @@ pub trait StandbyEnvironment: Sync {
     fn secure(&self, socket: TcpStream) -> Result<Box<dyn ReplicaConnection>>;
 
     /// Returns the reason why a server cannot load RDB files of this product and version, or `None` if it can.
-    fn incompatibility(&self, server: &Information, product: &str, version: &str)
-    -> Option<String>;
+    fn incompatibility(&self, server: &InfoFields, product: &str, version: &str) -> Option<String>;
 
     /// The last known state of the site. It must not block.
-    fn record(&self) -> Option<Record>;
+    fn record(&self) -> Option<StandbyRecord>;
 
     /// Receives the status at each tick. It must not block.
     fn report(&self, status: &StandbyStatus);

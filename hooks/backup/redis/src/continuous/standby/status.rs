@@ -2,7 +2,7 @@
 
 use midships_backup::continuous::{LogChain, RecordingDirectory, shown};
 use midships_engine::step::Problem;
-use midships_model::redis::cluster_standby::{Cause, StandbyProblem, StandbyStatus};
+use midships_model::redis::cluster_standby::{ProblemCause, StandbyProblem, StandbyStatus};
 use midships_model::redis::other_site::CHECK_SOURCE;
 
 use super::choice::{SelectedRecording, end, is_live};
@@ -131,7 +131,7 @@ fn is_own(seen: &StandbyObservation) -> bool {
 }
 
 fn interrupted(object: &str, why: String, remedy: &str) -> StandbyProblem {
-    StandbyProblem::new(Cause::Interrupted, object, why, remedy)
+    StandbyProblem::new(ProblemCause::Interrupted, object, why, remedy)
 }
 
 pub(super) fn unreadable(seen: &StandbyObservation) -> StandbyProblem {
@@ -141,7 +141,7 @@ pub(super) fn unreadable(seen: &StandbyObservation) -> StandbyProblem {
             why,
             remedy,
         }) => StandbyProblem::new(
-            Cause::Misconfigured,
+            ProblemCause::Misconfigured,
             SOURCE,
             format!("cannot read {object}: {why}"),
             remedy,
@@ -156,8 +156,9 @@ pub(super) fn unreadable(seen: &StandbyObservation) -> StandbyProblem {
 
 /// Why the standby has no recording of the primary to follow.
 pub(super) fn without_chain(seen: &StandbyObservation) -> StandbyProblem {
-    let misconfigured =
-        |why: String, remedy: &str| StandbyProblem::new(Cause::Misconfigured, SOURCE, why, remedy);
+    let misconfigured = |why: String, remedy: &str| {
+        StandbyProblem::new(ProblemCause::Misconfigured, SOURCE, why, remedy)
+    };
     if let Some(Problem {
         object,
         why,
@@ -214,7 +215,7 @@ pub(super) fn failure(seen: &StandbyObservation, chain: &LogChain) -> Option<Sta
     Some(if midships_backup::codec::lacks_key(problem) {
         let why = format!("the recording is {}", problem.why);
         StandbyProblem::new(
-            Cause::Misconfigured,
+            ProblemCause::Misconfigured,
             "replication.identitySecretName",
             why,
             "name a Secret with the primary's age private key",

@@ -5,8 +5,10 @@ use std::time::Instant;
 use jiff::Timestamp;
 use midships_backup::continuous::{LogChain, shown};
 use midships_engine::step::Problem;
-use midships_model::redis::cluster_standby::{Cause, StandbyProblem, Stop, StopResponse};
-use midships_model::redis::other_site::{self, Following};
+use midships_model::redis::cluster_standby::{
+    ProblemCause, StandbyProblem, StopRequest, StopResponse,
+};
+use midships_model::redis::other_site::{self, ReplayCoverage};
 
 use super::choice::{SelectedRecording, choose, end};
 use super::observation::StandbyObservation;
@@ -29,7 +31,7 @@ enum PromotionStopDecision<'a> {
 }
 
 fn refusal(field: &str, why: String, remedy: &str) -> StandbyProblem {
-    StandbyProblem::new(Cause::Declined, field, why, remedy)
+    StandbyProblem::new(ProblemCause::Declined, field, why, remedy)
 }
 
 /// Returns the recording that the servers follow at this tick, and the response to the stop
@@ -83,7 +85,7 @@ pub(super) fn decide<'a>(
 /// earlier tick, which must stay fixed even if the primary keeps writing.
 fn respond<'a>(
     seen: &StandbyObservation<'a>,
-    stop: &Stop,
+    stop: &StopRequest,
     pinned: Option<i64>,
     since: Instant,
 ) -> Result<PromotionStopDecision<'a>, StandbyProblem> {
@@ -105,7 +107,7 @@ fn respond<'a>(
         if stop.is_forced && named.is_none() {
             return Ok(PromotionStopDecision::AsTheyAre);
         }
-        if trouble.cause != Cause::Declined {
+        if trouble.cause != ProblemCause::Declined {
             let way_out = if stop.is_forced {
                 "To promote the data that the servers have, clear replication.promoteAt"
             } else {
@@ -155,7 +157,7 @@ fn respond<'a>(
     match (0..chain.head.cursors.len()).find(|shard| is_late && !is_reached && is_blocked(*shard)) {
         Some(shard) => unless_forced(status::failure(seen, chain).unwrap_or_else(|| {
             StandbyProblem::new(
-                Cause::Interrupted,
+                ProblemCause::Interrupted,
                 "servers",
                 format!("no server of shard {shard} is connected to the feeder"),
                 "check its pods",
@@ -179,10 +181,10 @@ fn check_demoted(
     let following = match choice.chain {
         // If a newer recording could not be checked or was rejected, the caller waits or refuses
         // the promotion, and reports the reason.
-        _ if choice.is_undecided || choice.declined.is_some() => Following::Everything,
-        Some(chain) if is_whole(chain) => Following::Everything,
-        Some(_) => Following::Part,
-        None => Following::Nothing,
+        _ if choice.is_undecided || choice.declined.is_some() => ReplayCoverage::Everything,
+        Some(chain) if is_whole(chain) => ReplayCoverage::Everything,
+        Some(_) => ReplayCoverage::Part,
+        None => ReplayCoverage::Nothing,
     };
     let checked = match &recording.damage {
         Some(Problem { object, why, .. }) => Err(refusal(

@@ -7,7 +7,7 @@ use midships_backup::continuous::{RecordingDirectory, shown};
 use midships_backup::retention::Retention;
 use midships_backup_redis::backup;
 use midships_backup_redis::continuous::point::RecoveryTarget;
-use midships_backup_redis::continuous::recorder::Site;
+use midships_backup_redis::continuous::recorder::RecorderEnvironment;
 
 use super::recorder::{Recorder, replicated};
 use crate::support::{Server, in_task, servers, until};

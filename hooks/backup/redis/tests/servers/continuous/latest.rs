@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use midships_backup::catalog::BackupCatalog;
 use midships_backup_redis::backup;
-use midships_backup_redis::continuous::history::Search;
+use midships_backup_redis::continuous::history::SearchCriteria;
 use midships_backup_redis::continuous::point::RecoveryTarget;
-use midships_backup_redis::continuous::recorder::Site;
+use midships_backup_redis::continuous::recorder::RecorderEnvironment;
 use midships_backup_redis::restore::OverwritePolicy::MatchingKeys;
 
 use super::patterns;
@@ -148,7 +148,7 @@ fn a_flush_is_one_event_across_a_base() {
         let events = in_task(|control| {
             recorder
                 .recording()
-                .history(control, &Search::new(&[], limit))
+                .history(control, &SearchCriteria::new(&[], limit))
         })
         .unwrap();
         assert_eq!(

@@ -16,11 +16,13 @@ use midships_backup::store::Store;
 use midships_backup_redis::ServerEndpoints;
 use midships_backup_redis::continuous::ContinuousBackup;
 use midships_backup_redis::continuous::point::RecoveryTarget;
-use midships_backup_redis::continuous::recorder::{self, RecorderLimits, RecordingStatus, Site};
+use midships_backup_redis::continuous::recorder::{
+    self, RecorderEnvironment, RecorderLimits, RecordingStatus,
+};
 use midships_backup_redis::continuous::replay::{ReplayEnvironment, ReplayOptions, ReplayedBackup};
 use midships_backup_redis::drill::RestoreDrillTarget;
 use midships_backup_redis::restore::OverwritePolicy::Never;
-use midships_model::redis::cluster_standby::Record;
+use midships_model::redis::cluster_standby::StandbyRecord;
 use tempfile::TempDir;
 
 use crate::support::{Server, in_task, major, program, restore, servers, until};
@@ -30,11 +32,11 @@ pub struct Surroundings {
     settings: RecorderLimits,
     pub destination: Mutex<BackupDestination>,
     pub status: Mutex<RecordingStatus>,
-    pub record: Mutex<Record>,
+    pub record: Mutex<StandbyRecord>,
     is_stopping: AtomicBool,
 }
 
-impl Site for Surroundings {
+impl RecorderEnvironment for Surroundings {
     fn settings(&self) -> &RecorderLimits {
         &self.settings
     }
@@ -47,7 +49,7 @@ impl Site for Surroundings {
         Ok(self.destination.lock().unwrap().clone())
     }
 
-    fn site_record(&self) -> Option<Record> {
+    fn site_record(&self) -> Option<StandbyRecord> {
         Some(self.record.lock().unwrap().clone())
     }
 

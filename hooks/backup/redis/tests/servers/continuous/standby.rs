@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use midships_backup::continuous::now;
 use midships_client_redis::site_role::{RoleChangeCommand, give};
-use midships_client_redis::{Client, Information};
+use midships_client_redis::{Client, InfoFields};
 use midships_model::redis::cluster_standby::{
-    ANY_CHAIN, Cause, FEEDER_PORT, FIRST_FENCE, SiteDataset,
+    ANY_CHAIN, FEEDER_PORT, FIRST_FENCE, ProblemCause, SiteDataset,
 };
 
 use self::pair::Pair;
@@ -84,7 +84,7 @@ fn a_primary_that_lost_data_replaces_the_copy_only_after_a_confirmation() {
     pair.nodes[1].run("FLUSHALL\nDEBUG CHANGE-REPL-ID");
     pair.recorder.resume();
     let trouble = pair.await_trouble("has lost data");
-    assert_eq!(trouble.cause, Cause::Declined);
+    assert_eq!(trouble.cause, ProblemCause::Declined);
     pair.site.record.lock().unwrap().accepted = Some(ANY_CHAIN.to_owned());
     pair.stop();
     pair.resume();
@@ -331,7 +331,7 @@ fn a_demotion_is_canceled_only_while_the_other_site_reports_that_it_is_a_standby
     pair.resume();
     assert_eq!(
         pair.await_trouble("cannot follow the other one").cause,
-        Cause::Misconfigured
+        ProblemCause::Misconfigured
     );
     let refusal = || {
         pair.request_stop(false, None)
@@ -373,7 +373,7 @@ fn a_demotion_is_canceled_only_while_the_other_site_reports_that_it_is_a_standby
     }
     assert_eq!(
         pair.await_trouble("another cluster's standby").cause,
-        Cause::Misconfigured
+        ProblemCause::Misconfigured
     );
 }
 
@@ -382,7 +382,7 @@ fn a_demotion_is_canceled_only_while_the_other_site_reports_that_it_is_a_standby
 fn a_server_that_cannot_shut_down_withdraws_its_order() {
     let server = Server::start("replica-announce-ip own");
     let (directory, info) = (server.directory.path(), server.run("INFO server"));
-    let run_id = Information::of(&info).text("run_id").unwrap().to_owned();
+    let run_id = InfoFields::of(&info).text("run_id").unwrap().to_owned();
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()

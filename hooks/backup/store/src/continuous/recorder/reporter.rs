@@ -22,7 +22,6 @@ const TICK_SECONDS: u32 = 3;
 
 /// The recorder's limits.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct RecorderLimits {
     /// The local directory that buffers segments until they are uploaded.
     pub directory: PathBuf,
@@ -78,7 +77,6 @@ impl RecorderLimits {
 
 /// The state of the recording.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct RecordingStatus {
     /// The latest time that can be restored, in Unix microseconds.
     pub recoverable: Option<i64>,
@@ -91,7 +89,6 @@ pub struct RecordingStatus {
 
 /// The progress of a Redis Cluster's role change.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
 pub struct RoleChangeProgress {
     /// See [`RecordingStatus::drained`].
     pub drained: Option<(u64, String)>,

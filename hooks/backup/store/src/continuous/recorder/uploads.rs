@@ -3,7 +3,7 @@
 use std::thread::sleep;
 use std::time::Duration;
 
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use super::writer::LogChainWriter;
 use crate::Result;
@@ -15,7 +15,7 @@ const RETRY: Duration = Duration::from_secs(1);
 
 impl LogChainWriter<'_> {
     /// Uploads segments until the queue is closed and empty.
-    pub fn upload(&self, control: &Control) {
+    pub fn upload(&self, control: &TaskHandle) {
         let mut destination = None;
         loop {
             let mut state = self.queue.state();
@@ -61,7 +61,7 @@ impl LogChainWriter<'_> {
     /// happens when a node is cut off from Kubernetes.
     fn store(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         kept: &mut Option<BackupDestination>,
         buffer: &SegmentBuffer,
         head: &RecordingMetadata,

@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use midships_engine::step::Problem;
-use midships_engine::task::Control;
+use midships_engine::task::TaskHandle;
 
 use super::pacing::{FullCopyBackoff, microseconds};
 use super::queue::SegmentQueue;
@@ -142,7 +142,7 @@ impl<'a> LogChainWriter<'a> {
 
     /// Seals a segment at each tick at which one is due, until the chain ends or the recorder stops, and then closes the queue. `confirm`
     /// returns whether the log has every write from before its call.
-    pub fn run(&self, control: &Control, confirm: &mut dyn FnMut() -> Result<bool>) {
+    pub fn run(&self, control: &TaskHandle, confirm: &mut dyn FnMut() -> Result<bool>) {
         let Self {
             reporter, queue, ..
         } = self;
@@ -195,7 +195,7 @@ impl<'a> LogChainWriter<'a> {
     /// When `produce` or the store fails.
     pub fn create_base(
         &self,
-        control: &Control,
+        control: &TaskHandle,
         produce: &dyn Fn(&BackupWriter) -> Result<BackupContents>,
     ) -> Result<Manifest> {
         let destination = self.reporter.destination()?;

@@ -3,17 +3,17 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use midships_backup::codec::{Compression, Encoding, Identities};
+use midships_backup::codec::{Compression, DecryptionKeys, Encoding};
 use midships_backup::continuous::{
     BaseBackup, RecordingDirectory, RecordingMetadata, ReplicationFrame, SegmentBuffer,
 };
 use midships_backup::draft::BackupDestination;
 use midships_backup::metadata::{self, MetadataExport, MetadataFile};
 use midships_backup::store::Store;
-use midships_backup_brokers::messages::Recording;
+use midships_backup_brokers::messages::ContinuousBackup;
 use midships_backup_redis::continuous::point::RecoveryTarget;
 use midships_engine::report::Outcome;
-use midships_engine::task::{Control, TaskOptions};
+use midships_engine::task::{TaskHandle, TaskOptions};
 use serde_json::json;
 
 use super::{download, write};
@@ -48,7 +48,7 @@ fn commit_log(filler: u8) -> Vec<u8> {
 }
 
 /// Stores a recording of `log` beside `release`, and returns the paths of its two segments.
-fn record(control: &Control, release: &Path, log: &[u8]) -> [PathBuf; 2] {
+fn record(control: &TaskHandle, release: &Path, log: &[u8]) -> [PathBuf; 2] {
     fs::create_dir(release).unwrap();
     let (store, id) = (Store::directory(release), RecordingDirectory::new_id());
     let chain = RecordingDirectory::beside(&store.unwrap())
@@ -107,13 +107,18 @@ fn entries(directory: &Path) -> Vec<PathBuf> {
     entries.map(|entry| entry.unwrap().path()).collect()
 }
 
-fn check(control: &Control, home: &Path) {
+fn check(control: &TaskHandle, home: &Path) {
     let (release, log) = (home.join("release"), commit_log(1));
     let [first, second] = record(control, &release, &log);
     let [foreign, _] = record(control, &home.join("other"), &commit_log(2));
-    let source = || (Store::directory(&release).unwrap(), Identities::default());
+    let source = || {
+        (
+            Store::directory(&release).unwrap(),
+            DecryptionKeys::default(),
+        )
+    };
     let (store, identities) = source();
-    let recording = Recording::read(control, store, identities, i64::MIN, "").unwrap();
+    let recording = ContinuousBackup::read(control, store, identities, i64::MIN, "").unwrap();
     let point = recording.end_of(control, None).unwrap();
     let plan = recording.verify(control, point).unwrap();
 

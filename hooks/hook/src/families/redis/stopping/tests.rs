@@ -19,8 +19,8 @@ const TRIAL: TrialSave = TrialSave {
     limit: LONGEST_SAVE,
 };
 
-fn info(fields: &str) -> Information {
-    Information::of(&fields.replace(' ', "\n"))
+fn info(fields: &str) -> InfoFields {
+    InfoFields::of(&fields.replace(' ', "\n"))
 }
 
 #[test]

@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use midships_client_kubernetes::{Client, Reason, Store};
-use midships_operations_rocketmq::copies::queue_ends::{Continuation, describe_unread};
+use midships_client_kubernetes::{Client, JournalAndLeaseStore, Reason};
+use midships_operations_rocketmq::copies::queue_ends::{OffsetAdjustment, describe_unread};
 use midships_operations_rocketmq::restore_masters::vocabulary::SourceReplica;
-use midships_operations_rocketmq::{Broker, Desired};
-use midships_questions_releases::api::Refusal;
-use midships_questions_releases::replicas::Tables;
+use midships_operations_rocketmq::{Broker, DesiredRelease};
+use midships_questions_releases::api::UserFacingError;
+use midships_questions_releases::replicas::BrokerMetadata;
 
 use crate::families::rocketmq::adapter::RocketmqAdapter;
 use crate::families::rocketmq::store::files::{BrokerFiles, CopyResult, fault};
@@ -44,7 +44,7 @@ fn topic_members(topics: &BTreeMap<String, u32>) -> String {
 pub struct StoreActivation {
     pub client: Client,
     pub servers: RocketmqAdapter,
-    pub desired: Desired,
+    pub desired: DesiredRelease,
     pub retention: Duration,
     pub master: Broker,
     pub source: SourceReplica,
@@ -61,10 +61,10 @@ impl StoreActivation {
             .receive(&self.source.replica, "send-metadata", &[], &stage)
             .await?;
         let replica = self.servers.peer(&self.source.replica);
-        let unread = |refusal: Refusal| fault(&self.source.replica, refusal.to_string());
+        let unread = |refusal: UserFacingError| fault(&self.source.replica, refusal.to_string());
         // Copy the replica's current timer checkpoint. With an older one, the master would deliver
         // timer messages twice.
-        if Tables::read(replica)
+        if BrokerMetadata::read(replica)
             .await
             .map_err(unread)?
             .timers
@@ -103,7 +103,7 @@ impl StoreActivation {
             .edit(&["volume"], &[])
             .await?
             .contains("database");
-        let plan = Continuation::of(&positions, log.start, is_editable);
+        let plan = OffsetAdjustment::of(&positions, log.start, is_editable);
         for other in &self.desired.brokers {
             if plan.outdates_replicas() && other.name == replica.name && !other.is_master() {
                 let marked = BrokerFiles(&self.client, other)
@@ -148,7 +148,7 @@ impl StoreActivation {
     /// Logs a warning and creates an Event for it, because Helm deletes a Job that succeeds.
     async fn warn(&self, text: &str) {
         log::note(&format!("WARNING: {text}"));
-        let store = Store::new(self.client.clone(), &self.desired.full_name);
+        let store = JournalAndLeaseStore::new(self.client.clone(), &self.desired.full_name);
         if let Err(error) = store
             .create_event(
                 Reason::ConfigurationWarning,

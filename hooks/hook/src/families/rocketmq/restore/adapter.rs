@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use midships_client_kubernetes::{self as kubernetes, Client};
 use midships_client_rocketmq::{self as rocketmq, Reply, Request};
-use midships_engine::step::Unanswered;
+use midships_engine::step::RequestFailure;
 use midships_engine::world::CommandFault;
 use midships_operations_rocketmq::restore_masters::vocabulary::{
-    Answer, Command, Query, SourceReplica,
+    Command, Query, RestoreQueryAnswer, SourceReplica,
 };
 use midships_operations_rocketmq::restore_masters::{restorable, unready_masters};
-use midships_operations_rocketmq::{Broker, Desired};
+use midships_operations_rocketmq::{Broker, DesiredRelease};
 
 use super::activation::{StoreActivation, stage};
 use crate::engine::adapter::Adapter;
@@ -25,7 +25,7 @@ use crate::output::clock::Clock;
 /// The engine adapter that restores the stores of masters from their replicas.
 pub struct RestoreAdapter {
     servers: RocketmqAdapter,
-    desired: Desired,
+    desired: DesiredRelease,
     retention: Duration,
     transfers: BackgroundCopyRunner<Command>,
 }
@@ -45,7 +45,7 @@ async fn copy(
 
 impl RestoreAdapter {
     /// Creates the adapter for a release whose brokers keep messages for `retention`.
-    pub fn new(servers: RocketmqAdapter, desired: Desired, retention: Duration) -> Self {
+    pub fn new(servers: RocketmqAdapter, desired: DesiredRelease, retention: Duration) -> Self {
         Self {
             servers,
             desired,
@@ -54,7 +54,7 @@ impl RestoreAdapter {
         }
     }
 
-    async fn log_end(&self, broker: &Broker) -> Result<Answer, Unanswered> {
+    async fn log_end(&self, broker: &Broker) -> Result<RestoreQueryAnswer, RequestFailure> {
         let log = self.servers.commit_log(broker).await?;
         let log_end = i64::try_from(log.end).unwrap_or(i64::MAX);
         if log.unindexed > 0 {
@@ -62,7 +62,7 @@ impl RestoreAdapter {
             // be indexing. The log is unreadable only if nothing has changed.
             tokio::time::sleep(Duration::from_secs(1)).await;
             if self.servers.commit_log(broker).await? == log {
-                return Ok(Answer::Unreadable {
+                return Ok(RestoreQueryAnswer::Unreadable {
                     log_end,
                     bytes: log.unindexed,
                 });
@@ -70,8 +70,8 @@ impl RestoreAdapter {
         }
         Ok(
             match log.retained_start(self.retention, Clock::start().now()) {
-                0 => Answer::LogEnd(log_end),
-                log_start => Answer::Partial { log_start, log_end },
+                0 => RestoreQueryAnswer::LogEnd(log_end),
+                log_start => RestoreQueryAnswer::Partial { log_start, log_end },
             },
         )
     }
@@ -83,7 +83,7 @@ impl RestoreAdapter {
         &self,
         client: &Client,
         replica: &Broker,
-    ) -> Result<BTreeMap<String, u32>, Unanswered> {
+    ) -> Result<BTreeMap<String, u32>, RequestFailure> {
         let Reply::TopicConfigurations(table) = self
             .servers
             .call(replica, Request::TopicConfigurations)
@@ -124,10 +124,14 @@ impl RestoreAdapter {
 
 impl Adapter for RestoreAdapter {
     type Query = Query;
-    type Answer = Answer;
+    type Answer = RestoreQueryAnswer;
     type Command = Command;
 
-    async fn ask(&self, client: &Client, query: &Query) -> Result<Answer, Unanswered> {
+    async fn ask(
+        &self,
+        client: &Client,
+        query: &Query,
+    ) -> Result<RestoreQueryAnswer, RequestFailure> {
         let cluster = &self.desired.full_name;
         Ok(match query {
             Query::UnreadyMasters => {
@@ -141,9 +145,9 @@ impl Adapter for RestoreAdapter {
                     && restorable(&self.desired)
                         .all(|master| pods.iter().any(|pod| pod.name == master.pod && pod.ready))
                 {
-                    return Ok(Answer::Unready(Vec::new()));
+                    return Ok(RestoreQueryAnswer::Unready(Vec::new()));
                 }
-                Answer::Unready(unready_masters(
+                RestoreQueryAnswer::Unready(unready_masters(
                     &self.desired,
                     &client
                         .inventory(cluster)
@@ -152,22 +156,22 @@ impl Adapter for RestoreAdapter {
                 ))
             }
             Query::LogEnd(broker) => self.log_end(broker).await?,
-            Query::IsEmpty(broker) => Answer::IsEmpty(
+            Query::IsEmpty(broker) => RestoreQueryAnswer::IsEmpty(
                 BrokerFiles(client, broker)
                     .run(&["is-empty"])
                     .await?
                     .contains("empty"),
             ),
-            Query::Parts(broker) => {
-                Answer::Parts(BrokerFiles(client, broker).run(&["parts", "store"]).await?)
-            }
-            Query::Staged(master, source) => Answer::Parts(
+            Query::Parts(broker) => RestoreQueryAnswer::Parts(
+                BrokerFiles(client, broker).run(&["parts", "store"]).await?,
+            ),
+            Query::Staged(master, source) => RestoreQueryAnswer::Parts(
                 BrokerFiles(client, master)
                     .run(&["parts", &stage(source)])
                     .await?,
             ),
             Query::UnsyncedTopics(replica) => {
-                Answer::Topics(self.unsynced_topics(client, replica).await?)
+                RestoreQueryAnswer::Topics(self.unsynced_topics(client, replica).await?)
             }
         })
     }

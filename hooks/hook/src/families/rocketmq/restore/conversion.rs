@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use midships_client_kubernetes::{Answer, Client, Query};
-use midships_operations_rocketmq::Desired;
+use midships_operations_rocketmq::DesiredRelease;
 
 use crate::families::rocketmq::backup::groups;
 use crate::families::rocketmq::store::files::BrokerFiles;
@@ -30,7 +30,7 @@ pub struct ControllerConversionStatus {
 }
 
 /// Reads the conversion state from each broker's volume, without waiting.
-pub async fn survey(client: &Client, desired: &Desired) -> ControllerConversionStatus {
+pub async fn survey(client: &Client, desired: &DesiredRelease) -> ControllerConversionStatus {
     let mut survey = ControllerConversionStatus::default();
     for group in groups(desired) {
         let reports = join_all(
@@ -54,7 +54,7 @@ pub async fn survey(client: &Client, desired: &Desired) -> ControllerConversionS
 }
 
 /// Waits until each group has a running pod, as after an install or a start. The other operations report a group that stays down.
-pub async fn await_survey(client: &Client, desired: &Desired) -> ControllerConversionStatus {
+pub async fn await_survey(client: &Client, desired: &DesiredRelease) -> ControllerConversionStatus {
     let started = Instant::now();
     loop {
         let found = survey(client, desired).await;
@@ -67,7 +67,7 @@ pub async fn await_survey(client: &Client, desired: &Desired) -> ControllerConve
 }
 
 /// Whether the apply enables or disables the controllers of existing brokers.
-pub async fn changes_mode(client: &Client, desired: &Desired) -> Result<bool, Failure> {
+pub async fn changes_mode(client: &Client, desired: &DesiredRelease) -> Result<bool, Failure> {
     let cluster = desired.full_name.clone();
     let answer = client.ask(&Query::StatefulSets { cluster }).await?;
     Ok(matches!(answer, Answer::StatefulSets(sets) if desired.changes_mode(&sets)))

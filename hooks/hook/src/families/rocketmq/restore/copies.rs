@@ -7,14 +7,16 @@ use std::time::Duration;
 
 use midships_client_kubernetes::Client;
 use midships_client_rocketmq::{Reply, Request};
-use midships_engine::step::{Problem, Unanswered};
+use midships_engine::step::{Problem, RequestFailure};
 use midships_engine::world::CommandFault;
-use midships_operations_members::{Group, Kind, Lineage};
-use midships_operations_rocketmq::copies::comparison::Comparison;
-use midships_operations_rocketmq::copies::queue_ends::Position;
-use midships_operations_rocketmq::copies::vocabulary::{Answer, Command, Log, Pod, Query};
+use midships_operations_members::{GroupKind, LogComparison, ReplicationGroup};
+use midships_operations_rocketmq::copies::comparison::ReplicaComparison;
+use midships_operations_rocketmq::copies::queue_ends::CommittedOffset;
+use midships_operations_rocketmq::copies::vocabulary::{
+    BrokerPodState, Command, CommitLogExtent, CopyQueryAnswer, Query,
+};
 use midships_operations_rocketmq::view::{PERMISSION_SETTING, READ_ONLY};
-use midships_operations_rocketmq::{Broker, Desired};
+use midships_operations_rocketmq::{Broker, DesiredRelease};
 use midships_questions_releases::commit_log::{self, CommitLog};
 
 use super::seeding::{copy, prune, seal, stage};
@@ -37,26 +39,26 @@ const WINDOW: u64 = 64 << 20;
 /// are being deleted meanwhile.
 const MAX_RESTARTS: usize = 5;
 
-type BackgroundRead<T> = BackgroundRequest<Result<T, Unanswered>>;
+type BackgroundRead<T> = BackgroundRequest<Result<T, RequestFailure>>;
 type ReplicaAndMaster = [(Broker, u64); 2];
 
 /// The engine adapter for seeding replicas, rewinding offsets and registering broker groups.
 pub struct ReplicaRepairAdapter {
     servers: RocketmqAdapter,
-    desired: Desired,
+    desired: DesiredRelease,
     retention: Duration,
     transfers: BackgroundCopyRunner<Command>,
     /// Cached consumer offsets by pod. Reading them takes two requests per queue, so they are kept
     /// until one is changed.
-    positions: RefCell<BTreeMap<String, BackgroundRead<Vec<Position>>>>,
+    positions: RefCell<BTreeMap<String, BackgroundRead<Vec<CommittedOffset>>>>,
     /// Cached comparisons. Every command clears them, because it may make them outdated.
-    comparisons: RefCell<BTreeMap<ReplicaAndMaster, BackgroundRead<Comparison>>>,
+    comparisons: RefCell<BTreeMap<ReplicaAndMaster, BackgroundRead<ReplicaComparison>>>,
     /// The start times of the processes that were restarted, by pod.
     restarted: RefCell<BTreeMap<String, BTreeSet<u64>>>,
 }
 
 impl ReplicaRepairAdapter {
-    pub fn new(servers: RocketmqAdapter, desired: Desired, retention: Duration) -> Self {
+    pub fn new(servers: RocketmqAdapter, desired: DesiredRelease, retention: Duration) -> Self {
         Self {
             servers,
             desired,
@@ -68,8 +70,11 @@ impl ReplicaRepairAdapter {
         }
     }
 
-    async fn log(&self, broker: &Broker) -> Result<Log, Unanswered> {
-        let (report, mut log) = (self.servers.commit_log(broker).await?, Log::default());
+    async fn log(&self, broker: &Broker) -> Result<CommitLogExtent, RequestFailure> {
+        let (report, mut log) = (
+            self.servers.commit_log(broker).await?,
+            CommitLogExtent::default(),
+        );
         (log.start, log.end, log.boot) = (report.start, report.end, report.boot);
         log.retained_start = report.retained_start(self.retention, Clock::start().now());
         Ok(log)
@@ -78,8 +83,8 @@ impl ReplicaRepairAdapter {
     async fn lineage(
         &self,
         client: &Client,
-        logs: &[(Broker, Log); 2],
-    ) -> Result<Lineage, Unanswered> {
+        logs: &[(Broker, CommitLogExtent); 2],
+    ) -> Result<LogComparison, RequestFailure> {
         let [(copy, _), (holder, _)] = logs;
         let [own, other] = logs.each_ref().map(|(_, log)| {
             let mut report = CommitLog::default();
@@ -100,7 +105,7 @@ impl ReplicaRepairAdapter {
                     .await?
                     .is_stuck_since(&earlier, &master)
                 {
-                    return Ok(Lineage::Diverged);
+                    return Ok(LogComparison::Diverged);
                 }
             }
         }
@@ -112,26 +117,37 @@ impl ReplicaRepairAdapter {
         )
         .await
         {
-            Ok(true) => Ok(Lineage::Diverged),
-            Ok(false) => Ok(Lineage::Shared),
+            Ok(true) => Ok(LogComparison::Diverged),
+            Ok(false) => Ok(LogComparison::Shared),
             Err(refusal) => Err(fault(copy, refusal.to_string())),
         }
     }
 
-    async fn pod(&self, client: &Client, broker: &Broker) -> Result<Pod, Unanswered> {
-        let mut groups = [Group::new("", Kind::Fixed, [broker.pod.clone()])];
+    async fn pod(
+        &self,
+        client: &Client,
+        broker: &Broker,
+    ) -> Result<BrokerPodState, RequestFailure> {
+        let mut groups = [ReplicationGroup::new(
+            "",
+            GroupKind::Fixed,
+            [broker.pod.clone()],
+        )];
         let read =
             SwitchoverAndRebuildAdapter::read_objects(client, &self.desired.full_name, &mut groups)
                 .await;
         read.map_err(|error| error.unanswered())?;
-        let mut pod = Pod::default();
+        let mut pod = BrokerPodState::default();
         if let Some(member) = groups[0].member(&broker.pod) {
             (pod.is_ready, pod.is_claim_deleted) = (member.is_ready, member.is_claim_deleted);
         }
         Ok(pod)
     }
 
-    async fn positions(&self, broker: &Broker) -> Result<Option<Vec<Position>>, Unanswered> {
+    async fn positions(
+        &self,
+        broker: &Broker,
+    ) -> Result<Option<Vec<CommittedOffset>>, RequestFailure> {
         let (servers, own) = (self.servers.clone(), broker.clone());
         let start =
             || BackgroundRequest::spawn(async move { queues::positions(&servers, &own).await });
@@ -149,7 +165,7 @@ impl ReplicaRepairAdapter {
         &self,
         client: &Client,
         pair: &ReplicaAndMaster,
-    ) -> Result<Option<Comparison>, Unanswered> {
+    ) -> Result<Option<ReplicaComparison>, RequestFailure> {
         let (servers, client, [(replica, _), (master, _)]) =
             (self.servers.clone(), client.clone(), pair.clone());
         let start = || {
@@ -192,7 +208,7 @@ impl ReplicaRepairAdapter {
         Ok(())
     }
 
-    async fn rewind(&self, broker: &Broker, position: &Position) -> CopyResult {
+    async fn rewind(&self, broker: &Broker, position: &CommittedOffset) -> CopyResult {
         self.positions.borrow_mut().remove(&broker.pod);
         let (group, (topic, queue)) = (position.group.clone(), position.queue.clone());
         let (old, new) = (position.offset, position.stored.start);
@@ -248,8 +264,8 @@ impl ReplicaRepairAdapter {
     }
 }
 
-fn unsupported(what: &impl std::fmt::Debug) -> Unanswered {
-    Unanswered {
+fn unsupported(what: &impl std::fmt::Debug) -> RequestFailure {
+    RequestFailure {
         object: format!("{what:?}"),
         why: "this hook does not support it".to_owned(),
     }
@@ -257,7 +273,7 @@ fn unsupported(what: &impl std::fmt::Debug) -> Unanswered {
 
 impl Adapter for ReplicaRepairAdapter {
     type Query = Query;
-    type Answer = Answer;
+    type Answer = CopyQueryAnswer;
     type Command = Command;
 
     async fn stop_refusal(&self, client: &Client, command: &Command) -> Option<Problem> {
@@ -269,33 +285,42 @@ impl Adapter for ReplicaRepairAdapter {
         }
     }
 
-    async fn ask(&self, client: &Client, query: &Query) -> Result<Answer, Unanswered> {
+    async fn ask(&self, client: &Client, query: &Query) -> Result<CopyQueryAnswer, RequestFailure> {
         let files = |broker| BrokerFiles(client, broker);
         Ok(match query {
-            Query::Log(broker) => Answer::Log(self.log(broker).await?),
-            Query::IsMaster(broker) => Answer::IsMaster(self.servers.is_master(broker).await?),
-            Query::IsOpen(broker) => {
-                Answer::IsOpen(self.servers.setting(broker, PERMISSION_SETTING).await? != READ_ONLY)
+            Query::Log(broker) => CopyQueryAnswer::Log(self.log(broker).await?),
+            Query::IsMaster(broker) => {
+                CopyQueryAnswer::IsMaster(self.servers.is_master(broker).await?)
             }
-            Query::Comparison(pair) => Answer::Comparison(self.comparison(client, pair).await?),
+            Query::IsOpen(broker) => CopyQueryAnswer::IsOpen(
+                self.servers.setting(broker, PERMISSION_SETTING).await? != READ_ONLY,
+            ),
+            Query::Comparison(pair) => {
+                CopyQueryAnswer::Comparison(self.comparison(client, pair).await?)
+            }
             Query::Volume(broker) => {
-                Answer::Volume(volume::parse(&files(broker).run(&["volume"]).await?))
+                CopyQueryAnswer::Volume(volume::parse(&files(broker).run(&["volume"]).await?))
             }
-            Query::Pod(broker) => Answer::Pod(self.pod(client, broker).await?),
-            Query::Lineage(logs) => Answer::Lineage(Box::pin(self.lineage(client, logs)).await?),
-            Query::Parts(broker) => Answer::Paths(files(broker).run(&["parts", "store"]).await?),
+            Query::Pod(broker) => CopyQueryAnswer::Pod(self.pod(client, broker).await?),
+            Query::Lineage(logs) => {
+                CopyQueryAnswer::Lineage(Box::pin(self.lineage(client, logs)).await?)
+            }
+            Query::Parts(broker) => {
+                CopyQueryAnswer::Paths(files(broker).run(&["parts", "store"]).await?)
+            }
             Query::Staged(seed) => {
-                Answer::Paths(files(&seed.replica).run(&["staged", &stage(seed)]).await?)
+                CopyQueryAnswer::Paths(files(&seed.replica).run(&["staged", &stage(seed)]).await?)
             }
-            Query::Queues(broker) => Answer::Paths(files(broker).run(&["used-queues"]).await?),
-            Query::Record(group) => Answer::Record(
+            Query::Queues(broker) => {
+                CopyQueryAnswer::Paths(files(broker).run(&["used-queues"]).await?)
+            }
+            Query::Record(group) => CopyQueryAnswer::Record(
                 self.servers
                     .election(&self.desired.controllers, group)
                     .await?
                     .1,
             ),
-            Query::Positions(broker) => Answer::Positions(self.positions(broker).await?),
-            _ => return Err(unsupported(query)),
+            Query::Positions(broker) => CopyQueryAnswer::Positions(self.positions(broker).await?),
         })
     }
 
@@ -347,7 +372,6 @@ impl Adapter for ReplicaRepairAdapter {
             Command::Register(broker) => run(broker, "register").await,
             Command::Empty(broker) => run(broker, "register-empty").await,
             Command::Rewind(broker, position) => self.rewind(&broker, &position).await,
-            _ => Err(unsupported(command)),
         };
         performed.map_err(CommandFault::Unanswered)
     }

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use midships_actions::checks::open_plan;
-use midships_client_kubernetes::{Client, Store};
+use midships_client_kubernetes::{Client, JournalAndLeaseStore};
 use midships_engine::step::Problem;
-use midships_operations_rocketmq::{Broker, Desired, Phase};
+use midships_operations_rocketmq::{Broker, DesiredRelease, Phase};
 
 use crate::families::rocketmq::adapter::RocketmqAdapter;
 use crate::output::failure::Failure;
@@ -14,10 +14,10 @@ use crate::output::failure::Failure;
 pub async fn affected(
     client: &Client,
     servers: &RocketmqAdapter,
-    desired: &Desired,
+    desired: &DesiredRelease,
     phase: Phase,
 ) -> Result<Vec<Broker>, Failure> {
-    let journal = Store::new(client.clone(), &desired.full_name)
+    let journal = JournalAndLeaseStore::new(client.clone(), &desired.full_name)
         .read_journal()
         .await;
     // Return no brokers while a plan is unfinished. The replicas were already checked when that

@@ -12,17 +12,17 @@ mod seeding;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use midships_client_kubernetes::Store;
+use midships_client_kubernetes::JournalAndLeaseStore;
 use midships_engine::journal::Journal;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::runner::{self, PlanningTime};
 use midships_engine::step::{Operation, PlanningOutcome, Problem, Step};
-use midships_engine::world::{StoreFault, World};
-use midships_operations_members::Request;
-use midships_operations_rocketmq::copies::{CopyOperation, Task};
+use midships_engine::world::{RunnerIo, StoreFault};
+use midships_operations_members::MemberRequest;
+use midships_operations_rocketmq::copies::{CopyOperation, CopyTask};
 use midships_operations_rocketmq::restore_masters::{RestoreMasters, restorable};
 use midships_operations_rocketmq::steps::RocketmqStep;
-use midships_operations_rocketmq::{Broker, Desired, Phase, release};
+use midships_operations_rocketmq::{Broker, DesiredRelease, Phase, release};
 
 use self::adapter::RestoreAdapter;
 use self::copies::ReplicaRepairAdapter;
@@ -45,14 +45,18 @@ use crate::output::log;
 /// pods whose data the user has agreed to lose.
 #[derive(Clone)]
 pub struct RestorePlanner {
-    desired: Desired,
+    desired: DesiredRelease,
     given_up: BTreeSet<String>,
     /// `brokers.discardGroups`.
     groups: Vec<u32>,
 }
 
 impl RestorePlanner {
-    pub fn new(mut desired: Desired, given_up: Option<BTreeSet<String>>, groups: Vec<u32>) -> Self {
+    pub fn new(
+        mut desired: DesiredRelease,
+        given_up: Option<BTreeSet<String>>,
+        groups: Vec<u32>,
+    ) -> Self {
         desired.drain.discard_unread &= given_up.is_some();
         Self {
             desired,
@@ -87,11 +91,11 @@ impl RestorePlanner {
 }
 
 /// The tasks that follow a release's other operations, in order.
-pub fn tasks(scope: OperationScope) -> &'static [Task] {
+pub fn tasks(scope: OperationScope) -> &'static [CopyTask] {
     match scope {
-        OperationScope::Reconcile => &[Task::RepairReplicas, Task::RewindOffsets],
-        OperationScope::HealingRestarts | OperationScope::Refill => &[Task::SeedReplicas],
-        OperationScope::Usual => &[Task::SeedNewReplicas],
+        OperationScope::Reconcile => &[CopyTask::RepairReplicas, CopyTask::RewindOffsets],
+        OperationScope::HealingRestarts | OperationScope::Refill => &[CopyTask::SeedReplicas],
+        OperationScope::Usual => &[CopyTask::SeedNewReplicas],
         OperationScope::Rebalance => &[],
     }
 }
@@ -108,7 +112,7 @@ pub struct StoreOperations {
     pub retention: Duration,
 }
 
-type AdapterConstructor<F> = fn(RocketmqAdapter, Desired, Duration) -> F;
+type AdapterConstructor<F> = fn(RocketmqAdapter, DesiredRelease, Duration) -> F;
 
 /// The operation whose plan is unfinished.
 fn open_operation<F: Adapter>(world: &mut RealWorld<F>) -> Result<Option<String>, Failure> {
@@ -175,7 +179,7 @@ impl StoreOperations {
     ) -> Result<RealWorld<F>, Failure> {
         let desired = &self.restores.desired;
         let adapter = adapter(self.servers.clone(), desired.clone(), self.retention);
-        let store = |client| Store::new(client, &desired.full_name).section(section);
+        let store = |client| JournalAndLeaseStore::new(client, &desired.full_name).section(section);
         RealWorld::connect(execution.clock, &self.namespace, store, adapter)
     }
 
@@ -193,7 +197,7 @@ impl StoreOperations {
     /// Returns the operation that performs `task`, or `None` if it has nothing to do.
     fn due(
         &self,
-        task: Task,
+        task: CopyTask,
         execution: &PhaseExecution<'_>,
     ) -> Result<Option<CopyOperation>, Failure> {
         let mut desired = self.restores.desired.clone();
@@ -209,7 +213,7 @@ impl StoreOperations {
     /// only when it resumes, so waiting for them would block it.
     fn require_no_recovery(&self, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         let recovery = CopyOperation::new(
-            Task::RecoverControllers {
+            CopyTask::RecoverControllers {
                 accepts_loss: false,
             },
             self.restores.desired.clone(),
@@ -227,7 +231,7 @@ impl StoreOperations {
 
     /// Runs a task until it has no work. Each plan covers the brokers that it can, so only the last
     /// plan reports the brokers that it cannot handle.
-    pub fn finish(&self, task: Task, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
+    pub fn finish(&self, task: CopyTask, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         for _ in &self.restores.desired.brokers {
             let Some(operation) = self.due(task, execution)? else {
                 break;
@@ -247,7 +251,7 @@ impl StoreOperations {
     /// Repairs the replicas of the pods in `masters`, so that they match their masters.
     pub fn align_with(
         &self,
-        request: &Request,
+        request: &MemberRequest,
         masters: &[String],
         execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
@@ -273,7 +277,7 @@ impl StoreOperations {
     ) -> Result<(), Failure> {
         let mut own = self.clone();
         own.restores.desired.brokers = brokers;
-        let repair = own.finish(Task::AlignReplicas, execution);
+        let repair = own.finish(CopyTask::AlignReplicas, execution);
         check_repair(repair, remedy, |remedy| {
             with_client(&self.namespace, async |client| {
                 elections::require_alike(
@@ -327,7 +331,7 @@ impl StoreOperations {
     ) -> Result<(), Failure> {
         // A failed merge of replicas is only a warning. The restore then refuses that one broker
         // group, and still restores the others.
-        self.finish(Task::MergeReplicas, execution)
+        self.finish(CopyTask::MergeReplicas, execution)
             .or_else(Failure::into_warning)?;
         carry_out(
             self.world((RESTORE_JOURNAL, RestoreAdapter::new), execution)?,
@@ -351,7 +355,7 @@ impl StoreOperations {
         execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
         let desired = &self.restores.desired;
-        let store = |client| Store::new(client, &desired.full_name);
+        let store = |client| JournalAndLeaseStore::new(client, &desired.full_name);
         let world = RealWorld::connect(
             execution.clock,
             &self.namespace,
@@ -383,7 +387,7 @@ impl StoreOperations {
             })?;
         }
         if found.held_groups > 0 {
-            self.finish(Task::CancelHolds, execution)?;
+            self.finish(CopyTask::CancelHolds, execution)?;
             found = survey()?;
         }
         let mut fixed = self.clone();
@@ -393,8 +397,8 @@ impl StoreOperations {
         }
         if converts && found.is_due {
             // Repair the replicas first, because the controllers may elect any of them.
-            fixed.finish(Task::RepairReplicas, execution)?;
-            self.finish(Task::EnableControllers, execution)?;
+            fixed.finish(CopyTask::RepairReplicas, execution)?;
+            self.finish(CopyTask::EnableControllers, execution)?;
         }
         Ok(())
     }
@@ -406,7 +410,7 @@ impl StoreOperations {
         if with_client(&self.namespace, async |client| {
             conversion::changes_mode(client, desired).await
         })? {
-            self.finish(Task::CheckMode, execution)?;
+            self.finish(CopyTask::CheckMode, execution)?;
             if !desired.is_elected() {
                 // Make the masters writable again. An interrupted conversion may have left one
                 // read-only, and without controllers nothing restarts that pod.
@@ -513,11 +517,11 @@ impl ReleaseSession for SessionWithStoreRepairs {
         let has_partial_replica = || {
             Ok::<_, Failure>(
                 (has_replicas || is_elected)
-                    && stores.due(Task::SeedReplicas, execution)?.is_some(),
+                    && stores.due(CopyTask::SeedReplicas, execution)?.is_some(),
             )
         };
         for &task in tasks(self.scope) {
-            if task != Task::SeedNewReplicas {
+            if task != CopyTask::SeedNewReplicas {
                 stores.finish(task, execution)?;
             } else if has_partial_replica()? {
                 stores.finish(task, execution)?;
@@ -548,8 +552,8 @@ impl ReleaseSession for SessionWithStoreRepairs {
 /// The suggested fix in the error that refuses a stop while a replica stays unrepaired, since the
 /// controllers may elect any replica after a stop. Returns `None` for a switchover or a rebuild,
 /// which refuse such a replica themselves.
-fn remedy_for_unrepaired(request: &Request) -> Option<&'static str> {
-    (*request == Request::Stop)
+fn remedy_for_unrepaired(request: &MemberRequest) -> Option<&'static str> {
+    (*request == MemberRequest::Stop)
         .then_some("repair or rebuild it as `doctor` advises, then stop the release")
 }
 
@@ -581,7 +585,7 @@ mod tests {
 
     #[test]
     fn a_stop_is_refused_if_a_replica_still_differs_after_a_failed_repair() {
-        let remedy = remedy_for_unrepaired(&Request::Stop);
+        let remedy = remedy_for_unrepaired(&MemberRequest::Stop);
         let Err(Failure::Refused(problem)) = check_repair(failed_repair(), remedy, differing)
         else {
             panic!("the stop was not refused");
@@ -594,7 +598,7 @@ mod tests {
 
     #[test]
     fn a_switchover_continues_after_a_failed_repair_but_not_after_a_crash() {
-        let remedy = remedy_for_unrepaired(&Request::Switchover(None));
+        let remedy = remedy_for_unrepaired(&MemberRequest::Switchover(None));
         assert!(check_repair(failed_repair(), remedy, differing).is_ok());
         let crash = Err(Failure::Crash("timed out".to_owned()));
         assert!(matches!(

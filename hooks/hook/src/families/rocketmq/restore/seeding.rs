@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use midships_client_kubernetes::Client;
 use midships_client_rocketmq::Request;
-use midships_operations_rocketmq::copies::vocabulary::Seed;
+use midships_operations_rocketmq::copies::vocabulary::ReplicaFileCopy;
 
 use crate::families::rocketmq::adapter::RocketmqAdapter;
 use crate::families::rocketmq::store::files::{BrokerFiles, CopyResult};
@@ -15,7 +15,7 @@ use crate::output::log;
 
 /// The staging directory on the replica's volume, which collects the copied parts of the donor's
 /// store.
-pub fn stage(seed: &Seed) -> String {
+pub fn stage(seed: &ReplicaFileCopy) -> String {
     match seed.epoch {
         0 => format!("restore/{}-{}", seed.donor.pod, seed.start),
         epoch => format!("restore/{}-{}-{epoch}", seed.donor.pod, seed.start),
@@ -27,7 +27,7 @@ pub fn stage(seed: &Seed) -> String {
 pub async fn copy(
     client: Client,
     servers: RocketmqAdapter,
-    seed: Box<Seed>,
+    seed: Box<ReplicaFileCopy>,
     parts: Vec<String>,
 ) -> CopyResult {
     let (files, stage) = (BrokerFiles(&client, &seed.replica), stage(&seed));
@@ -54,7 +54,7 @@ pub async fn copy(
 
 /// Finishes copying a store to a replica: copies the state that must be as recent as possible, and
 /// marks the staged store as complete.
-pub async fn seal(client: Client, seed: Box<Seed>) -> CopyResult {
+pub async fn seal(client: Client, seed: Box<ReplicaFileCopy>) -> CopyResult {
     let (files, stage) = (BrokerFiles(&client, &seed.replica), stage(&seed));
     let name = files
         .receive(
@@ -80,7 +80,7 @@ pub async fn seal(client: Client, seed: Box<Seed>) -> CopyResult {
 
 /// Waits until the replica has indexed the marker message. With controllers, that happens only
 /// after its master's next heartbeat.
-async fn await_marker(servers: &RocketmqAdapter, seed: &Seed) -> CopyResult {
+async fn await_marker(servers: &RocketmqAdapter, seed: &ReplicaFileCopy) -> CopyResult {
     let end = |broker| queues::bounds(servers, broker, [(seed.donor.name.clone(), 0)].into(), true);
     for _ in 0..16 {
         tokio::time::sleep(Duration::from_millis(500)).await;
@@ -96,7 +96,7 @@ async fn await_marker(servers: &RocketmqAdapter, seed: &Seed) -> CopyResult {
 pub async fn prune(
     client: Client,
     servers: RocketmqAdapter,
-    seed: Box<Seed>,
+    seed: Box<ReplicaFileCopy>,
     boot: u64,
     queues: BTreeSet<String>,
     is_retry: bool,

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use midships_client_kubernetes::exec::Output;
 use midships_client_kubernetes::{Client, Error, TIMEOUT};
-use midships_engine::step::Unanswered;
+use midships_engine::step::RequestFailure;
 use midships_operations_rocketmq::Broker;
 
 use crate::engine::background::BackgroundRequest;
@@ -20,8 +20,8 @@ const EDIT_TIMEOUT: Duration = Duration::from_mins(10);
 /// attempts, because each runs longer than the command that started it.
 const TRIES: u32 = 5;
 
-pub type CopyResult = Result<(), Unanswered>;
-type ScriptOutput = Result<BTreeSet<String>, Unanswered>;
+pub type CopyResult = Result<(), RequestFailure>;
+type ScriptOutput = Result<BTreeSet<String>, RequestFailure>;
 
 pub(super) fn script(words: &[&str], rest: &[String]) -> Vec<String> {
     let words = ["sh", "-c", SCRIPT, "store.sh"].iter().chain(words);
@@ -31,8 +31,8 @@ pub(super) fn script(words: &[&str], rest: &[String]) -> Vec<String> {
         .collect()
 }
 
-pub fn fault(broker: &Broker, why: impl Into<String>) -> Unanswered {
-    Unanswered {
+pub fn fault(broker: &Broker, why: impl Into<String>) -> RequestFailure {
+    RequestFailure {
         object: format!("pod {}", broker.pod),
         why: why.into(),
     }
@@ -84,7 +84,7 @@ impl BrokerFiles<'_> {
         verb: &str,
         parts: &[String],
         stage: &str,
-    ) -> Result<String, Unanswered> {
+    ) -> Result<String, RequestFailure> {
         let name = jiff::Timestamp::now().as_nanosecond().to_string();
         let (packing, unpacking) = (
             script(&[verb], parts),

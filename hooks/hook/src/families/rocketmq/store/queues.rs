@@ -5,9 +5,9 @@ use std::ops::Range;
 
 use futures::{StreamExt, TryStreamExt, stream};
 use midships_client_rocketmq::{Reply, Request};
-use midships_engine::step::Unanswered;
+use midships_engine::step::RequestFailure;
 use midships_operations_rocketmq::Broker;
-use midships_operations_rocketmq::copies::queue_ends::{Position, Queue};
+use midships_operations_rocketmq::copies::queue_ends::{CommittedOffset, Queue};
 
 use super::files::{BrokerFiles, CopyResult, fault};
 use crate::families::rocketmq::adapter::RocketmqAdapter;
@@ -28,7 +28,7 @@ pub async fn bounds(
     broker: &Broker,
     queues: BTreeSet<Queue>,
     is_end: bool,
-) -> Result<BTreeMap<Queue, u64>, Unanswered> {
+) -> Result<BTreeMap<Queue, u64>, RequestFailure> {
     let ask = |(topic, queue): Queue| async move {
         let offset = servers
             .bound(&broker.address, &topic, queue, is_end)
@@ -46,7 +46,7 @@ pub async fn bounds(
 pub async fn positions(
     servers: &RocketmqAdapter,
     broker: &Broker,
-) -> Result<Vec<Position>, Unanswered> {
+) -> Result<Vec<CommittedOffset>, RequestFailure> {
     let (
         Reply::ConsumerOffsets(offsets),
         Reply::TopicConfigurations(table),
@@ -69,7 +69,7 @@ pub async fn positions(
             .filter(|(topic, _)| exists && table.topics.contains_key(*topic))
         {
             positions.extend(queues.iter().filter_map(|(id, offset)| {
-                Some(Position::new(
+                Some(CommittedOffset::new(
                     group,
                     (topic.clone(), *id),
                     (*offset).try_into().ok()?,
@@ -92,7 +92,7 @@ pub async fn positions(
 pub async fn commit(
     servers: &RocketmqAdapter,
     broker: &Broker,
-    position: &Position,
+    position: &CommittedOffset,
     offset: u64,
 ) -> CopyResult {
     let (group, (topic, queue)) = (position.group.clone(), position.queue.clone());

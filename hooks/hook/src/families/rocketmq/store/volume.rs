@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use midships_engine::step::Problem;
-use midships_operations_rocketmq::copies::vocabulary::{Log, Volume};
+use midships_operations_rocketmq::copies::vocabulary::{BrokerVolumeState, CommitLogExtent};
 
 use super::files::{BrokerFiles, script};
 use crate::output::log;
@@ -98,7 +98,7 @@ impl StoreLocation<'_> {
 }
 
 /// Parses the output of the script's command `volume`.
-pub fn parse(lines: &BTreeSet<String>) -> Volume {
+pub fn parse(lines: &BTreeSet<String>) -> BrokerVolumeState {
     let numbers = |key: &str| -> Vec<u64> {
         let words = lines.iter().filter_map(|line| line.strip_prefix(key));
         words
@@ -106,7 +106,7 @@ pub fn parse(lines: &BTreeSet<String>) -> Volume {
             .filter_map(|word| word.parse().ok())
             .collect()
     };
-    let mut volume = Volume::default();
+    let mut volume = BrokerVolumeState::default();
     volume.has_scripts = lines.contains("scripts");
     volume.can_align = lines.contains("aligns");
     volume.has_joined_late = lines.contains("joined-late");
@@ -129,7 +129,7 @@ pub fn parse(lines: &BTreeSet<String>) -> Volume {
             .saturating_mul(1024);
     }
     if let [start, retained_start, end] = numbers("held ")[..] {
-        let log = volume.held.insert(Log::default());
+        let log = volume.held.insert(CommitLogExtent::default());
         (log.start, log.retained_start, log.end) = (start, retained_start, end);
     }
     volume

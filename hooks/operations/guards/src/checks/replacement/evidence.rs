@@ -18,9 +18,6 @@ pub enum ProbeOutcome {
     No(PodStartProblem),
 }
 
-/// The former name of [`ProbeOutcome`].
-pub use self::ProbeOutcome as Evidence;
-
 impl ProbeOutcome {
     /// Creates the outcome for a pod that would fail, with the reason and message that Kubernetes
     /// gave.

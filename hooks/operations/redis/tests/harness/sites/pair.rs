@@ -1,12 +1,12 @@
 //! Two sites that share a bucket. Their Jobs and the rule for a promotion are the real ones; recorders and feeders are simulated.
 
 use midships_engine::simulation::Simulation;
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::CommandFault;
 use midships_model::redis::cluster_standby::{
-    Cause, STATUS, StandbyProblem, StandbyStatus, StopResponse,
+    ProblemCause, STATUS, StandbyProblem, StandbyStatus, StopResponse,
 };
-use midships_model::redis::other_site::{self, Following, Presence};
+use midships_model::redis::other_site::{self, ReplayCoverage, SiteStatus};
 use midships_operations_redis::cluster_standby::SiteCommand;
 use midships_operations_redis::{Answer, Query};
 
@@ -28,7 +28,7 @@ struct Chain {
 #[derive(Clone, Debug, Default)]
 struct Recording {
     newest: Option<Chain>,
-    presence: Option<Presence>,
+    presence: Option<SiteStatus>,
     /// Since when its recorder has seen a cluster for which it has no chain.
     beginning: Option<Moment>,
 }
@@ -73,7 +73,7 @@ impl Pair {
         let record = site.record();
         let up = || site.servers.iter().filter(|it| site.is_up(it));
         if up().any(|it| it.is_standby) {
-            let presence = Presence::of(&record, microseconds(site.now));
+            let presence = SiteStatus::of(&record, microseconds(site.now));
             let is_standby = up().filter(|it| it.is_standby).count() == site.servers.len();
             if let Some(chain) = recording
                 .newest
@@ -122,7 +122,7 @@ impl Pair {
             Recording::default()
         } else {
             // The standby of another cluster.
-            let mut presence = Presence::default();
+            let mut presence = SiteStatus::default();
             (presence.follows, presence.updated) =
                 ("unrelated".to_owned(), microseconds(self.sites[own].now));
             Recording {
@@ -175,7 +175,7 @@ impl Pair {
         status.awaits_promotion = !is_fed && is_visible;
         status.trouble = (!is_visible).then(|| {
             StandbyProblem::new(
-                Cause::Misconfigured,
+                ProblemCause::Misconfigured,
                 "replication.source",
                 "empty",
                 "correct it",
@@ -186,11 +186,11 @@ impl Pair {
             let mut stopped = StopResponse::default();
             (stopped.id, stopped.is_final) = (record.stop.as_ref()?.id, true);
             let following = match followed {
-                Some(chain) if chain.is_standby && chain.is_drained => Following::Everything,
+                Some(chain) if chain.is_standby && chain.is_drained => ReplayCoverage::Everything,
                 None if chain.is_none() && !(is_fed && self.has_right_source[own]) => {
-                    Following::Nothing
+                    ReplayCoverage::Nothing
                 }
-                _ => Following::Part,
+                _ => ReplayCoverage::Part,
             };
             let is_recording = source.newest.as_ref().is_some_and(|it| !it.is_standby);
             let presence = source.presence.as_ref();
@@ -241,7 +241,7 @@ impl Simulation for Pair {
     type Answer = Answer;
     type Command = SiteCommand;
 
-    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, RequestFailure> {
         self.advance(now);
         let site = &mut self.sites[self.active];
         site.ask(site.now, query)

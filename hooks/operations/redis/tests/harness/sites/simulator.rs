@@ -5,15 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_client_kubernetes::inventory::ReleaseInventory;
 use midships_client_kubernetes::{self as kubernetes, ConfigMap, StatefulSet};
 use midships_client_redis::site_role::RoleChangeCommand;
-use midships_client_redis::{self as redis, Information, Request, SLOTS, Slots};
+use midships_client_redis::{self as redis, InfoFields, Request, SLOTS, Slots};
 use midships_engine::simulation::{BEGINNING, Simulation};
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::CommandFault;
 use midships_model::redis::cluster_standby::{
-    ANNOUNCED, Cause, DRAINED, Record, SEALED, STATUS, StandbyProblem, StandbyStatus, StopResponse,
-    Stream,
+    ANNOUNCED, DRAINED, DataOrigin, ProblemCause, SEALED, STATUS, StandbyProblem, StandbyRecord,
+    StandbyStatus, StopResponse,
 };
-use midships_model::redis::other_site::Presence;
+use midships_model::redis::other_site::SiteStatus;
 use midships_operations_redis::cluster_standby::SiteCommand;
 use midships_operations_redis::{Answer, Command, DesiredRelease, Query, layout};
 
@@ -83,8 +83,8 @@ pub struct Site {
     pub breach: Option<String>,
 }
 
-fn silent(why: &str) -> Unanswered {
-    Unanswered {
+fn silent(why: &str) -> RequestFailure {
+    RequestFailure {
         object: "the simulation".to_owned(),
         why: why.to_owned(),
     }
@@ -153,8 +153,8 @@ impl Site {
         site
     }
 
-    pub fn record(&self) -> Record {
-        Record::read(&self.state)
+    pub fn record(&self) -> StandbyRecord {
+        StandbyRecord::read(&self.state)
     }
 
     /// Returns to the start of the harness's clock.
@@ -314,7 +314,7 @@ impl Site {
         );
         if self.declines && !is_accepted {
             status.trouble = Some(StandbyProblem::new(
-                Cause::Declined,
+                ProblemCause::Declined,
                 "replication",
                 "local data",
                 "set replication.discardLocalData",
@@ -341,7 +341,7 @@ impl Site {
             if self.is_other_primary && !stop.is_forced {
                 stopped.is_final = true;
                 stopped.refusal = Some(StandbyProblem::new(
-                    Cause::Declined,
+                    ProblemCause::Declined,
                     "replication.role",
                     "still a primary",
                     "set replication.forcePromotion",
@@ -391,7 +391,7 @@ impl Site {
             .all(|it| it.is_standby && self.is_up(it))
         {
             let record = self.record();
-            self.is_sealed |= self.drained.is_some() && !Presence::of(&record, 0).is_promoted;
+            self.is_sealed |= self.drained.is_some() && !SiteStatus::of(&record, 0).is_promoted;
         } else if masters.iter().any(|it| it.fence == 0) {
             (self.drained, self.is_sealed) = (None, false);
         } else if masters.len() == self.acknowledged.len()
@@ -439,7 +439,7 @@ impl Site {
         }
     }
 
-    fn find(&self, address: &str) -> Result<usize, Unanswered> {
+    fn find(&self, address: &str) -> Result<usize, RequestFailure> {
         let found = self
             .servers
             .iter()
@@ -495,10 +495,10 @@ impl Site {
             .collect()
     }
 
-    fn info(&self, index: usize) -> Information {
+    fn info(&self, index: usize) -> InfoFields {
         let server = &self.servers[index];
         let id = if server.is_fed {
-            Stream::new(
+            DataOrigin::new(
                 "east",
                 &self.followed,
                 server.shard,
@@ -513,7 +513,7 @@ impl Site {
         } else {
             String::new()
         };
-        Information::of(&format!(
+        InfoFields::of(&format!(
             "run_id:{}\ncluster_enabled:{}\nloading:0\nrole:{}\nmaster_replid:{id}\nmaster_repl_offset:{}\nmin-replicas-to-write:{}\n\
              rdb_bgsave_in_progress:0\nrdb_changes_since_last_save:{}\ncluster_state:{}\nmaster_link_status:up\n\
              rdb_saves:{}\nrdb_last_bgsave_status:{}\naof_enabled:{}\nreplica-announce-ip:{}\n{keys}",
@@ -601,7 +601,7 @@ impl Simulation for Site {
     type Answer = Answer;
     type Command = SiteCommand;
 
-    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, RequestFailure> {
         self.advance(now);
         Ok(match query {
             Query::Kubernetes(kubernetes::Query::ConfigMap { name }) => {

@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_client_kubernetes::inventory::{Change, ReleaseInventory, Volume};
+use midships_client_kubernetes::inventory::{ObservedClaim, ReleaseInventory, WorkloadChange};
 use midships_client_kubernetes::{self as kubernetes, DataVolume};
 use midships_client_rocketmq::TopicConfiguration;
 use midships_engine::simulation::Simulation;
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::CommandFault;
 
 use crate::simulation::{
@@ -37,7 +37,7 @@ pub(super) struct SimulatedKubernetes {
     /// Creation time of each pod, by UID, and whether it has been ready.
     lives: BTreeMap<String, (Moment, bool)>,
     /// PVCs, by pod.
-    pub(super) volumes: BTreeMap<String, Volume>,
+    pub(super) volumes: BTreeMap<String, ObservedClaim>,
     /// Pods whose node is unreachable.
     pub(super) unreachable: BTreeSet<String>,
     /// Brokers that have served since they were added.
@@ -111,10 +111,10 @@ impl SimulatedKubernetes {
             assert_eq!(set.1, *class, "volumeClaimTemplates are immutable");
             let is_blank = class.is_some()
                 || (self.shortage == ResourceShortage::Storage && exceeds_capacity(&broker.pod));
-            let volume = Volume {
+            let volume = ObservedClaim {
                 created: now,
                 is_blank,
-                ..Volume::default()
+                ..ObservedClaim::default()
             };
             self.volumes.entry(broker.pod.clone()).or_insert(volume);
             let size = desired.fixed.broker_data.mebibytes.unwrap();
@@ -192,9 +192,9 @@ impl SimulatedKubernetes {
         );
         self.volumes.insert(
             pod.to_owned(),
-            Volume {
+            ObservedClaim {
                 created: now,
-                ..Volume::default()
+                ..ObservedClaim::default()
             },
         );
     }
@@ -272,7 +272,7 @@ impl SimulatedKubernetes {
                     .is_some_and(|name| name.starts_with("crashing"));
         }
         for volume in &mut found.volumes {
-            *volume = Volume {
+            *volume = ObservedClaim {
                 claim: volume.claim.clone(),
                 ..self.volumes[&volume.claim.name["data-".len()..]]
             };
@@ -287,7 +287,7 @@ impl Simulation for SimulatedKubernetes {
     type Answer = Answer;
     type Command = Command;
 
-    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, RequestFailure> {
         self.advance(now);
         Ok(Answer::Kubernetes(match query {
             Query::Inventory(_) => return Ok(Answer::Inventory(self.inventory())),
@@ -326,14 +326,14 @@ impl Simulation for SimulatedKubernetes {
                     .renew_name_server(&self.cluster.desired.own_address(clearance.pod()));
             }
             Command::Change(change) => match &**change {
-                Change::DeleteSet(set) => self.delete(&format!("{}-0", set.name)),
-                Change::SetUnused(claim, at) => {
+                WorkloadChange::DeleteSet(set) => self.delete(&format!("{}-0", set.name)),
+                WorkloadChange::SetUnused(claim, at) => {
                     self.volumes
                         .get_mut(&claim.name["data-".len()..])
                         .unwrap()
                         .unused_at = *at;
                 }
-                Change::DeleteClaim(claim) => {
+                WorkloadChange::DeleteClaim(claim) => {
                     assert!(
                         self.volumes
                             .remove(&claim.name["data-".len()..])

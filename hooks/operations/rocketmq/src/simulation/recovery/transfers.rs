@@ -7,7 +7,7 @@ use midships_client_rocketmq::{Request, TopicConfiguration};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_engine::simulation::{BEGINNING, SharedState, SimulatedWorld, Simulation, locked};
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::CommandFault;
 use midships_model::rocketmq_topic_transfer::{SourceTopicPolicy, Values};
 
@@ -31,9 +31,9 @@ impl Simulation for TargetOutageSimulation {
     type Answer = Answer;
     type Command = Command;
 
-    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, RequestFailure> {
         if query.object().starts_with("new-0") && self.down.contains(&((now - BEGINNING) / 1_000)) {
-            return Err(Unanswered {
+            return Err(RequestFailure {
                 object: query.object(),
                 why: "connection refused".to_owned(),
             });

@@ -5,7 +5,7 @@
 
 use midships_client_rocketmq::Request;
 use midships_engine::remedy::Remedy::UndoTransfer;
-use midships_engine::step::{Problem, Unanswered};
+use midships_engine::step::{Problem, RequestFailure};
 use serde::{Deserialize, Serialize};
 
 use super::plan::TopicTransferPlan;
@@ -87,7 +87,7 @@ pub(crate) fn held(
     server: &str,
     topic: &str,
     view: ObservationReader<'_>,
-) -> Result<Option<TransferLock>, Unanswered> {
+) -> Result<Option<TransferLock>, RequestFailure> {
     let claims = view.key_values(server, CLAIMS)?;
     Ok(claims.get(topic).map(|text| TransferLock::read(text)))
 }
@@ -96,7 +96,7 @@ pub(crate) fn held(
 pub(super) fn foreign(
     transfer: &TopicTransferPlan,
     view: ObservationReader<'_>,
-) -> Result<Option<Problem>, Unanswered> {
+) -> Result<Option<Problem>, RequestFailure> {
     for server in &transfer.name_servers {
         let claim = held(server, &transfer.topic, view)?;
         if let Some(claim) = claim.filter(|claim| claim.owner() != transfer.owner) {
@@ -128,7 +128,7 @@ pub(super) fn mark_reopened(
     transfer: &TopicTransferPlan,
     wanted: bool,
     view: ObservationReader<'_>,
-) -> Result<Vec<Command>, Unanswered> {
+) -> Result<Vec<Command>, RequestFailure> {
     let key = format!("{}:reopened", transfer.topic);
     let mut commands = Vec::new();
     for server in &transfer.name_servers {

@@ -1,7 +1,7 @@
 //! Makes a topic read-only on the source, or writable again, and waits for producers to switch.
 
 use midships_client_rocketmq::TopicConfiguration;
-use midships_engine::step::{Memory, Progress, Unanswered, Verdict};
+use midships_engine::step::{Memory, Progress, RequestFailure, Verdict};
 
 use super::plan::TopicTransferPlan;
 use super::routes;
@@ -35,7 +35,7 @@ pub(super) fn wait_until_quiet(
     transfer: &TopicTransferPlan,
     masters: &[&Broker],
     seen: &Observation,
-) -> Result<Option<Verdict<Command>>, Unanswered> {
+) -> Result<Option<Verdict<Command>>, RequestFailure> {
     let view = ObservationReader::new(seen);
     let mut stored = 0;
     for master in masters {

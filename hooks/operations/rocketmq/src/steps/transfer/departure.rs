@@ -14,7 +14,7 @@
 use std::collections::BTreeSet;
 
 use midships_client_rocketmq::Request;
-use midships_engine::step::{Unanswered, Verdict};
+use midships_engine::step::{RequestFailure, Verdict};
 use midships_model::rocketmq_topic_transfer::{DeadLetterPolicy, RetryMessagePolicy};
 use midships_operations_workloads::verdict::wait;
 
@@ -108,7 +108,7 @@ pub(super) fn is_used_elsewhere(
     group: &str,
     master: &Broker,
     view: ObservationReader<'_>,
-) -> Result<bool, Unanswered> {
+) -> Result<bool, RequestFailure> {
     let topics = view.topic_configurations(&master.address)?;
     let mut own = vec![
         transfer.topic.clone(),
@@ -240,7 +240,7 @@ fn undelivered(
     topic: &str,
     masters: &[&Broker],
     view: ObservationReader<'_>,
-) -> Result<Option<String>, Unanswered> {
+) -> Result<Option<String>, RequestFailure> {
     if transfer.messages.retry == RetryMessagePolicy::Discard
         || topic == dead_letter_topic(departure.group)
     {

@@ -13,7 +13,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_rocketmq::{ConsumerConnections, Request};
-use midships_engine::step::{Memory, Moment, Progress, Unanswered, Verdict};
+use midships_engine::step::{Memory, Moment, Progress, RequestFailure, Verdict};
 use midships_model::rocketmq_topic_transfer::{PendingMessagePolicy, RetryMessagePolicy};
 use midships_operations_workloads::verdict::wait_with;
 
@@ -120,7 +120,7 @@ fn groups<'a>(
     transfer: &TopicTransferPlan,
     master: &Broker,
     view: ObservationReader<'a>,
-) -> Result<BTreeSet<&'a str>, Unanswered> {
+) -> Result<BTreeSet<&'a str>, RequestFailure> {
     consuming(&transfer.topic, master, view)
 }
 
@@ -129,7 +129,7 @@ pub(crate) fn consuming<'a>(
     topic: &str,
     master: &Broker,
     view: ObservationReader<'a>,
-) -> Result<BTreeSet<&'a str>, Unanswered> {
+) -> Result<BTreeSet<&'a str>, RequestFailure> {
     let known = view.subscription_groups(&master.address)?;
     let offsets = view.consumer_offsets(&master.address)?;
     let recorded = offsets
@@ -160,7 +160,7 @@ pub(super) fn count_backlog(
     transfer: &TopicTransferPlan,
     masters: &[&Broker],
     view: ObservationReader<'_>,
-) -> Result<Backlog, Unanswered> {
+) -> Result<Backlog, RequestFailure> {
     let mut left = Backlog::default();
     for master in masters {
         let topics = view.topic_configurations(&master.address)?;
@@ -224,7 +224,7 @@ pub(super) fn count_backlog(
 pub(crate) fn timed(
     master: &Broker,
     view: ObservationReader<'_>,
-) -> Result<Vec<UndeliveredMessages>, Unanswered> {
+) -> Result<Vec<UndeliveredMessages>, RequestFailure> {
     let version = view.settings(&master.address)?.version;
     if Request::TimerMetrics.is_known_by(version) {
         lag::timed(master, view)
@@ -234,7 +234,11 @@ pub(crate) fn timed(
 }
 
 /// How many messages were ever stored in the queues of a topic.
-fn written(master: &Broker, topic: &str, view: ObservationReader<'_>) -> Result<i64, Unanswered> {
+fn written(
+    master: &Broker,
+    topic: &str,
+    view: ObservationReader<'_>,
+) -> Result<i64, RequestFailure> {
     let places = &view.topic_statistics(&master.address, topic)?.queues;
     Ok(places.iter().map(|place| place.maximum_offset).sum())
 }
@@ -245,7 +249,7 @@ fn kept_by_the_broker(
     pops_any: bool,
     view: ObservationReader<'_>,
     left: &mut Backlog,
-) -> Result<(), Unanswered> {
+) -> Result<(), RequestFailure> {
     let [_, revived] = lag::internal_groups(master);
     let mut own = MasterBacklog::default();
     lag::internal(master, view, &mut own)?;

@@ -1,7 +1,7 @@
 //! Keeps the source as a fallback until it is deleted: while the target cannot take the topic's traffic, the source is writable.
 
 use midships_client_rocketmq::{Request, TopicConfiguration};
-use midships_engine::step::{Problem, Unanswered, Verdict};
+use midships_engine::step::{Problem, RequestFailure, Verdict};
 use midships_operations_workloads::verdict::{remembering, wait};
 
 use super::closing::source_closed;
@@ -45,7 +45,7 @@ pub(super) fn unwritable(
     masters: &[Broker],
     view: ObservationReader<'_>,
 ) -> Option<String> {
-    let accepts = |master: &Broker| -> Result<bool, Unanswered> {
+    let accepts = |master: &Broker| -> Result<bool, RequestFailure> {
         let settings = view.settings(&master.address)?;
         settings.check_master(master)?;
         let topic = view
@@ -70,7 +70,7 @@ pub(super) fn unwritable(
 pub(super) fn missing_group(
     transfer: &TopicTransferPlan,
     view: ObservationReader<'_>,
-) -> Result<Option<String>, Unanswered> {
+) -> Result<Option<String>, RequestFailure> {
     for source in &transfer.source {
         let needed = view.subscription_groups(&source.address)?;
         for target in &transfer.target {
@@ -166,7 +166,7 @@ pub(super) fn target_outage(
 pub(super) fn reclosing(
     transfer: &TopicTransferPlan,
     seen: &Observation,
-) -> Result<Option<Verdict<Command>>, Unanswered> {
+) -> Result<Option<Verdict<Command>>, RequestFailure> {
     let view = ObservationReader::new(seen);
     let is_open = masters_with_topic(&transfer.topic, &transfer.source, view)?
         .iter()
@@ -194,7 +194,7 @@ pub(super) fn reclosing(
 pub(super) fn target_incomplete(
     transfer: &TopicTransferPlan,
     view: ObservationReader<'_>,
-) -> Result<Option<Verdict<Command>>, Unanswered> {
+) -> Result<Option<Verdict<Command>>, RequestFailure> {
     match missing_group(transfer, view)? {
         Some(why) => Ok(Some(wait(why))),
         None => routes::awaited(transfer, &transfer.target, true, view),

@@ -24,7 +24,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 
 use midships_client_rocketmq::Request;
-use midships_engine::step::{Limits, Unanswered, Verdict};
+use midships_engine::step::{Limits, RequestFailure, Verdict};
 use midships_operations_workloads::verdict::wait;
 
 use self::closing::{
@@ -42,21 +42,9 @@ use crate::query::Observation;
 use crate::view::{ObservationReader, settings_query};
 use crate::vocabulary::{Command, Query, tell};
 use crate::{lag, metadata};
-/// The former name of [`TransferLock`].
-pub use claim::TransferLock as Claim;
 pub use claim::{CLAIMS, TransferLock};
 pub(crate) use claim::{held as held_claim, query as claim_query};
 pub(crate) use drain::{POP, consuming, timed};
-/// The former name of [`OrderEntryStages`].
-pub use plan::OrderEntryStages as MovedEntry;
-/// The former name of [`TopicTransferPlan`].
-pub use plan::TopicTransferPlan as Transfer;
-/// The former name of [`TransferStepKind`].
-pub use plan::TransferStepKind as TransferPart;
-/// The former name of [`TransferredConsumerGroup`].
-pub use plan::TransferredConsumerGroup as MovedGroup;
-/// The former name of [`UnreadMessagePolicy`].
-pub use plan::UnreadMessagePolicy as Unread;
 pub use plan::{
     OrderEntryStages, TopicTransferPlan, TransferStepKind, TransferredConsumerGroup,
     UnreadMessagePolicy,
@@ -277,7 +265,7 @@ impl StepBehavior for TopicTransferStep<'_> {
 fn masters_stay(
     transfer: &TopicTransferPlan,
     view: ObservationReader<'_>,
-) -> Result<(), Unanswered> {
+) -> Result<(), RequestFailure> {
     let mut masters = transfer.source.iter().chain(&transfer.target);
     masters.try_for_each(|master| match view.settings(&master.address) {
         Ok(settings) => settings.check_master(master),
@@ -346,7 +334,7 @@ fn offsets_to_begin(
     transfer: &TopicTransferPlan,
     master: &Broker,
     view: ObservationReader<'_>,
-) -> Result<Vec<Request>, Unanswered> {
+) -> Result<Vec<Request>, RequestFailure> {
     let found = view.consumer_offsets(&master.address)?;
     let configuration = &transfer.configuration;
     let queues = configuration.read_queues.max(configuration.write_queues);

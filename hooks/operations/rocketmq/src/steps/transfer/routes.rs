@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_rocketmq::{Request, TopicConfiguration};
-use midships_engine::step::{Unanswered, Verdict};
+use midships_engine::step::{RequestFailure, Verdict};
 use midships_operations_workloads::verdict::wait;
 
 use super::plan::TopicTransferPlan;
@@ -62,7 +62,7 @@ pub(super) fn awaited(
     masters: &[Broker],
     open: bool,
     view: ObservationReader<'_>,
-) -> Result<Option<Verdict<Command>>, Unanswered> {
+) -> Result<Option<Verdict<Command>>, RequestFailure> {
     for server in &transfer.name_servers {
         let route = view.topic_route(server, &transfer.topic)?;
         for master in masters {
@@ -88,7 +88,7 @@ pub(super) fn unlisted(
     topic: &str,
     leaving: &[&Broker],
     view: ObservationReader<'_>,
-) -> Result<Vec<Command>, Unanswered> {
+) -> Result<Vec<Command>, RequestFailure> {
     let leaves = |name: &str| leaving.iter().any(|master| master.name == name);
     let mut keepers = Vec::new();
     for master in transfer.all_masters() {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use midships_client_rocketmq::{ProductVersion, Request, TopicConfiguration};
-use midships_engine::step::{Unanswered, Verdict};
+use midships_engine::step::{RequestFailure, Verdict};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_operations_workloads::verdict::wait_with;
 
@@ -25,7 +25,7 @@ pub(super) fn masters_with_topic<'a, 'b>(
     topic: &str,
     masters: impl IntoIterator<Item = &'b Broker>,
     view: ObservationReader<'a>,
-) -> Result<Vec<(&'b Broker, &'a TopicConfiguration)>, Unanswered> {
+) -> Result<Vec<(&'b Broker, &'a TopicConfiguration)>, RequestFailure> {
     let mut found = Vec::new();
     for master in masters {
         if let Some(topic) = view.topic_configurations(&master.address)?.get(topic) {
@@ -131,7 +131,7 @@ pub(super) fn entry_commands(
     transfer: &TopicTransferPlan,
     wanted: impl Fn(&OrderEntryStages) -> &String,
     view: ObservationReader<'_>,
-) -> Result<Vec<Command>, Unanswered> {
+) -> Result<Vec<Command>, RequestFailure> {
     let mut commands = Vec::new();
     let Some(entry) = &transfer.entry else {
         return Ok(commands);

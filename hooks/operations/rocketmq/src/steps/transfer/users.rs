@@ -1,6 +1,6 @@
 //! Gives the target of a transfer the users of the topic, before their clients are sent there.
 
-use midships_engine::step::{Problem, Unanswered};
+use midships_engine::step::{Problem, RequestFailure};
 
 use super::plan::{TopicTransferPlan, TransferredConsumerGroup};
 use super::topics::replicas;
@@ -40,7 +40,7 @@ pub(crate) fn queries(transfer: &TopicTransferPlan, view: ObservationReader<'_>)
 pub(crate) fn copies(
     transfer: &TopicTransferPlan,
     view: ObservationReader<'_>,
-) -> Result<Result<Vec<Command>, Problem>, Unanswered> {
+) -> Result<Result<Vec<Command>, Problem>, RequestFailure> {
     let groups: Vec<&str> = transfer
         .groups
         .iter()

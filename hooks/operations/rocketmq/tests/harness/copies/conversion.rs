@@ -33,7 +33,7 @@ fn fixed(ends: [u64; 3]) -> Group {
     group
 }
 
-fn outcome(start: &Group, task: Task, desired: DesiredRelease) -> (Outcome, Group) {
+fn outcome(start: &Group, task: CopyTask, desired: DesiredRelease) -> (Outcome, Group) {
     run_operation(start, &CopyOperation::new(task, desired))
 }
 
@@ -53,7 +53,7 @@ fn the_fixed_master_is_drained_and_elected_whatever_crashes() {
     start.brokers.clone_from(&desired.brokers);
     start.servers.extend(vec![Server::new(0..0); 3]);
     start.servers[3..].iter_mut().for_each(|it| it.boot = None);
-    let operation = CopyOperation::new(Task::EnableControllers, desired);
+    let operation = CopyOperation::new(CopyTask::EnableControllers, desired);
     exercise_operation(
         &start,
         &operation,
@@ -80,7 +80,7 @@ fn the_fixed_master_stays_the_master_whichever_brokers_a_deleted_job_has_held() 
             let broker = start.brokers[index].clone();
             start.hold(&broker, 0);
         }
-        for task in [Task::EnableControllers, RECOVER] {
+        for task in [CopyTask::EnableControllers, RECOVER] {
             assert_converted(&outcome(&start, task, release(true, 1)).1);
         }
     }
@@ -88,9 +88,13 @@ fn the_fixed_master_stays_the_master_whichever_brokers_a_deleted_job_has_held() 
 
 #[test]
 fn a_volume_from_before_the_conversion_joins_as_a_replica() {
-    let (_, mut start) = outcome(&fixed([9; 3]), Task::EnableControllers, release(true, 1));
+    let (_, mut start) = outcome(
+        &fixed([9; 3]),
+        CopyTask::EnableControllers,
+        release(true, 1),
+    );
     start.servers[2] = fixed([5; 3]).servers.remove(2);
-    assert_converted(&outcome(&start, Task::EnableControllers, release(true, 1)).1);
+    assert_converted(&outcome(&start, CopyTask::EnableControllers, release(true, 1)).1);
 }
 
 #[test]
@@ -109,14 +113,14 @@ fn an_unfit_group_is_refused_before_any_broker_stops() {
             "get the pod running" => replica.boot = None,
             _ => replica.volume.version = "4.9.7".to_owned(),
         }
-        for task in [Task::CheckMode, Task::EnableControllers] {
+        for task in [CopyTask::CheckMode, CopyTask::EnableControllers] {
             let (outcome, end) = outcome(&start, task, release(true, 1));
             assert!(
                 matches!(outcome, Outcome::Refused(_)),
                 "{phrase}: {outcome}"
             );
             assert!(
-                task != Task::CheckMode || outcome.to_string().contains(phrase),
+                task != CopyTask::CheckMode || outcome.to_string().contains(phrase),
                 "{outcome}"
             );
             assert_eq!(end.servers, start.servers);
@@ -126,11 +130,11 @@ fn an_unfit_group_is_refused_before_any_broker_stops() {
 
 #[test]
 fn controllers_are_disabled_only_before_the_conversion_has_touched_a_broker() {
-    let check = |start: &Group| outcome(start, Task::CheckMode, release(false, 1)).0;
+    let check = |start: &Group| outcome(start, CopyTask::CheckMode, release(false, 1)).0;
     let [untouched, mut held] = [(); 2].map(|()| fixed([9; 3]));
     assert_eq!(check(&untouched), UNCHANGED);
     held.hold(&untouched.brokers[2], 0);
-    let (_, converted) = outcome(&untouched, Task::EnableControllers, release(true, 1));
+    let (_, converted) = outcome(&untouched, CopyTask::EnableControllers, release(true, 1));
     for start in [held, converted] {
         assert!(matches!(check(&start), Outcome::Refused(_)));
     }
@@ -139,26 +143,30 @@ fn controllers_are_disabled_only_before_the_conversion_has_touched_a_broker() {
 #[test]
 fn a_volume_that_cannot_be_read_does_not_count_as_converted() {
     let mut start = fixed([9; 3]);
-    let (_, mut converted) = outcome(&start, Task::EnableControllers, release(true, 1));
+    let (_, mut converted) = outcome(&start, CopyTask::EnableControllers, release(true, 1));
     for server in &mut start.servers {
         server.is_silent = true;
     }
-    let (waited, _) = outcome(&start, Task::EnableControllers, release(true, 1));
+    let (waited, _) = outcome(&start, CopyTask::EnableControllers, release(true, 1));
     assert!(matches!(waited, Outcome::Refused(_)), "{waited}");
     // The controllers' record is evidence too.
     converted.servers[2].is_silent = true;
     assert_eq!(
-        outcome(&converted, Task::EnableControllers, release(true, 1)).0,
+        outcome(&converted, CopyTask::EnableControllers, release(true, 1)).0,
         UNCHANGED
     );
 }
 
 #[test]
 fn controllers_can_be_enabled_again_while_converted_brokers_wait_for_them() {
-    let (_, mut start) = outcome(&fixed([9; 3]), Task::EnableControllers, release(true, 1));
+    let (_, mut start) = outcome(
+        &fixed([9; 3]),
+        CopyTask::EnableControllers,
+        release(true, 1),
+    );
     start.servers[1].boot = None;
     assert_eq!(
-        outcome(&start, Task::CheckMode, release(true, 1)).0,
+        outcome(&start, CopyTask::CheckMode, release(true, 1)).0,
         UNCHANGED
     );
 }
@@ -170,7 +178,7 @@ fn held_replicas_start_again_only_to_restore_the_master_of_an_unconverted_group(
     for broker in start.brokers.clone().iter().skip(1) {
         start.hold(broker, 0);
     }
-    let operation = CopyOperation::new(Task::CancelHolds, release(true, 1));
+    let operation = CopyOperation::new(CopyTask::CancelHolds, release(true, 1));
     exercise_operation(&start, &operation, &["hold_canceled"]);
     let (_, end) = run_operation(&start, &operation);
     assert!(end.servers.iter().all(|it| it.volume.held.is_none()));

@@ -14,16 +14,16 @@ use midships_engine::simulation::{SharedState, SimulatedWorld, Simulation, locke
 use midships_engine::step::{
     Direction, Memory, Operation, PlanningOutcome, Responses, Step, Verdict,
 };
-use midships_operations_rocketmq::copies::queue_ends::Position;
-use midships_operations_rocketmq::copies::{CopyOperation, Task};
+use midships_operations_rocketmq::copies::queue_ends::CommittedOffset;
+use midships_operations_rocketmq::copies::{CopyOperation, CopyTask};
 
 use self::simulator::{DELETED, Group, LOST, Server};
 use crate::restores::desired;
 
-const RECOVER: Task = Task::RecoverControllers {
+const RECOVER: CopyTask = CopyTask::RecoverControllers {
     accepts_loss: false,
 };
-const GIVE_UP: Task = Task::RecoverControllers { accepts_loss: true };
+const GIVE_UP: CopyTask = CopyTask::RecoverControllers { accepts_loss: true };
 const UNCHANGED: Outcome = Outcome::Done { changed: false };
 
 fn group(logs: [Range<u64>; 3]) -> Group {
@@ -49,7 +49,7 @@ fn forgotten(ends: [u64; 3]) -> Group {
     group
 }
 
-fn run(start: &Group, task: Task) -> (Outcome, Group) {
+fn run(start: &Group, task: CopyTask) -> (Outcome, Group) {
     run_operation(start, &CopyOperation::new(task, desired(false)))
 }
 
@@ -66,14 +66,14 @@ fn run_operation(start: &Group, operation: &CopyOperation) -> (Outcome, Group) {
     (outcome, end)
 }
 
-fn finishes(start: &Group, task: Task) -> Group {
+fn finishes(start: &Group, task: CopyTask) -> Group {
     let (outcome, end) = run(start, task);
     assert_eq!(outcome, Outcome::Done { changed: true }, "{start:?}");
     assert_eq!(run(&end, task).0, UNCHANGED, "the second run");
     end
 }
 
-fn refuses(start: &Group, task: Task, phrase: &str) {
+fn refuses(start: &Group, task: CopyTask, phrase: &str) {
     let (outcome, end) = run(start, task);
     assert!(
         matches!(outcome, Outcome::Refused(_)) && outcome.to_string().contains(phrase),
@@ -82,7 +82,7 @@ fn refuses(start: &Group, task: Task, phrase: &str) {
     assert_eq!(end.servers, start.servers);
 }
 
-fn survives_crashes(start: &Group, task: Task, steps: &[&str]) -> Group {
+fn survives_crashes(start: &Group, task: CopyTask, steps: &[&str]) -> Group {
     exercise_operation(start, &CopyOperation::new(task, desired(false)), steps);
     finishes(start, task)
 }
@@ -122,7 +122,7 @@ fn a_new_replica_gets_every_retained_message_and_every_queue() {
     start.servers[1..]
         .iter_mut()
         .for_each(|it| it.volume.is_new = true);
-    let end = survives_crashes(&start, Task::SeedNewReplicas, &["replica_seeded"]);
+    let end = survives_crashes(&start, CopyTask::SeedNewReplicas, &["replica_seeded"]);
     assert_equal_copies(&end);
     assert_eq!(end.servers[0], start.servers[0], "the master is only read");
 }
@@ -130,11 +130,11 @@ fn a_new_replica_gets_every_retained_message_and_every_queue() {
 #[test]
 fn an_upgrade_restarts_an_old_replica_only_for_queues_that_a_restore_has_extended() {
     let mut start = group([0..10, 8..10, 0..10]);
-    assert_eq!(run(&start, Task::SeedNewReplicas).0, UNCHANGED);
-    assert_equal_copies(&finishes(&start, Task::SeedReplicas));
+    assert_eq!(run(&start, CopyTask::SeedNewReplicas).0, UNCHANGED);
+    assert_equal_copies(&finishes(&start, CopyTask::SeedReplicas));
     start.servers[2].volume.has_stale_queues = true;
     assert!(
-        !finishes(&start, Task::SeedNewReplicas).servers[2]
+        !finishes(&start, CopyTask::SeedNewReplicas).servers[2]
             .volume
             .has_stale_queues
     );
@@ -150,9 +150,9 @@ fn a_replica_that_differs_or_has_no_room_is_refused_after_the_others_are_seeded(
             "ahead" => replica.log.extend([(10, 10)]),
             _ => replica.volume.room = 7,
         }
-        let (_, end) = run(&start, Task::SeedReplicas);
+        let (_, end) = run(&start, CopyTask::SeedReplicas);
         assert_eq!(end.servers[2].log, end.servers[0].log);
-        refuses(&end, Task::SeedReplicas, phrase);
+        refuses(&end, CopyTask::SeedReplicas, phrase);
     }
 }
 
@@ -160,11 +160,11 @@ fn a_replica_that_differs_or_has_no_room_is_refused_after_the_others_are_seeded(
 fn two_partial_replicas_make_one_whole_copy_for_a_restore() {
     let mut start = group([0..0, 0..9, 8..14]);
     start.servers[0].boot = None;
-    let end = survives_crashes(&start, Task::MergeReplicas, &["replica_seeded"]);
+    let end = survives_crashes(&start, CopyTask::MergeReplicas, &["replica_seeded"]);
     assert_eq!(end.servers[2].log, Server::new(0..14).log);
     (start.servers[1], start.precious) = (Server::new(0..3), [0, 13].into());
     assert_eq!(
-        run(&start, Task::MergeReplicas).0,
+        run(&start, CopyTask::MergeReplicas).0,
         UNCHANGED,
         "a gap separates them"
     );
@@ -174,9 +174,11 @@ fn two_partial_replicas_make_one_whole_copy_for_a_restore() {
 fn only_an_offset_beyond_the_end_is_rewound() {
     let mut start = group([0..2, 0..2, 0..2]);
     start.positions = [3, 5, 6]
-        .map(|offset| Position::new(&format!("g{offset}"), ("t".to_owned(), 0), offset, 2..5))
+        .map(|offset| {
+            CommittedOffset::new(&format!("g{offset}"), ("t".to_owned(), 0), offset, 2..5)
+        })
         .into();
-    let end = survives_crashes(&start, Task::RewindOffsets, &["offsets_rewound"]);
+    let end = survives_crashes(&start, CopyTask::RewindOffsets, &["offsets_rewound"]);
     assert!(end.positions.iter().map(|it| it.offset).eq([3, 5, 2]));
 }
 
@@ -280,8 +282,8 @@ fn differing(queues: [&[&str]; 2]) -> Group {
 #[test]
 fn a_replica_gets_exactly_the_queues_of_its_master() {
     let start = differing([&["consumequeue/expired"], &[DELETED]]);
-    assert_eq!(run(&start, Task::SeedNewReplicas).0, UNCHANGED);
-    let end = survives_crashes(&start, Task::RepairReplicas, &["replica_seeded"]);
+    assert_eq!(run(&start, CopyTask::SeedNewReplicas).0, UNCHANGED);
+    let end = survives_crashes(&start, CopyTask::RepairReplicas, &["replica_seeded"]);
     assert_equal_copies(&end);
     assert_eq!(end.servers[0], start.servers[0], "the master is only read");
 }
@@ -289,8 +291,8 @@ fn a_replica_gets_exactly_the_queues_of_its_master() {
 #[test]
 fn a_deleted_topic_restarts_a_replica_only_before_a_change_of_master() {
     let start = differing([&[], &[DELETED]]);
-    assert_eq!(run(&start, Task::RepairReplicas).0, UNCHANGED);
-    assert_equal_copies(&finishes(&start, Task::AlignReplicas));
+    assert_eq!(run(&start, CopyTask::RepairReplicas).0, UNCHANGED);
+    assert_equal_copies(&finishes(&start, CopyTask::AlignReplicas));
 }
 
 #[test]
@@ -299,7 +301,7 @@ fn a_queue_that_the_master_has_lost_is_never_replaced() {
         differing([&["consumequeue/expired"], &[LOST]]),
         differing([&[], &[LOST, DELETED]]),
     ] {
-        assert_eq!(run(&start, Task::RepairReplicas).0, UNCHANGED);
-        refuses(&start, Task::AlignReplicas, LOST);
+        assert_eq!(run(&start, CopyTask::RepairReplicas).0, UNCHANGED);
+        refuses(&start, CopyTask::AlignReplicas, LOST);
     }
 }

@@ -2,18 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_client_rocketmq::{ElectedBroker, MasterElectionState};
+use midships_client_rocketmq::{MasterElectionState, RegisteredBroker};
 use midships_engine::simulation::Simulation;
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::CommandFault;
 use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::copies::CHECKPOINT;
 use midships_operations_rocketmq::copies::comparison::{ReplicaComparison, ReplicaMismatchKind};
-use midships_operations_rocketmq::copies::queue_ends::Position;
+use midships_operations_rocketmq::copies::queue_ends::CommittedOffset;
 use midships_operations_rocketmq::copies::vocabulary::{
-    Answer, BrokerPodState, BrokerVolumeState, Command, CommitLogExtent, Query,
+    BrokerPodState, BrokerVolumeState, Command, CommitLogExtent, CopyQueryAnswer, Query,
 };
-use midships_operations_workloads::discard::Lineage;
+use midships_operations_workloads::discard::LogComparison;
 
 pub const FILE: u64 = 4;
 /// The queue of a deleted topic, and one that the master has lost.
@@ -101,7 +101,7 @@ pub struct Group {
     pub is_elected: bool,
     /// The server and the sync state of each ID, from 1. The first is the master.
     pub record: Vec<(usize, bool)>,
-    pub positions: Vec<Position>,
+    pub positions: Vec<CommittedOffset>,
     /// The messages that must stay on some volume.
     pub precious: BTreeSet<u64>,
     /// How long producers need to leave a master, if they can.
@@ -122,10 +122,10 @@ impl Group {
             .unwrap()]
     }
 
-    fn running(&mut self, broker: &Broker, now: Moment) -> Result<&mut Server, Unanswered> {
+    fn running(&mut self, broker: &Broker, now: Moment) -> Result<&mut Server, RequestFailure> {
         Some(self.server(broker))
             .filter(|it| it.runs(now))
-            .ok_or(Unanswered {
+            .ok_or(RequestFailure {
                 object: broker.pod.clone(),
                 why: "connection refused".to_owned(),
             })
@@ -161,11 +161,11 @@ impl Group {
             } else {
                 &mut election.not_in_sync
             };
-            list.push(ElectedBroker {
+            list.push(RegisteredBroker {
                 id,
                 address: self.brokers[index].address.clone(),
                 alive,
-                ..ElectedBroker::default()
+                ..RegisteredBroker::default()
             });
         }
         (!self.record.is_empty()).then_some(election)
@@ -174,38 +174,42 @@ impl Group {
 
 impl Simulation for Group {
     type Query = Query;
-    type Answer = Answer;
+    type Answer = CopyQueryAnswer;
     type Command = Command;
 
-    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(&mut self, now: Moment, query: &Query) -> Result<CopyQueryAnswer, RequestFailure> {
         Ok(match query {
-            Query::Log(broker) => Answer::Log(self.running(broker, now)?.report()),
-            Query::IsMaster(broker) => Answer::IsMaster(self.running(broker, now)?.is_master),
-            Query::IsOpen(broker) => Answer::IsOpen(self.running(broker, now)?.closed.is_none()),
-            Query::Volume(broker) if self.server(broker).is_silent => Err(Unanswered {
+            Query::Log(broker) => CopyQueryAnswer::Log(self.running(broker, now)?.report()),
+            Query::IsMaster(broker) => {
+                CopyQueryAnswer::IsMaster(self.running(broker, now)?.is_master)
+            }
+            Query::IsOpen(broker) => {
+                CopyQueryAnswer::IsOpen(self.running(broker, now)?.closed.is_none())
+            }
+            Query::Volume(broker) if self.server(broker).is_silent => Err(RequestFailure {
                 object: broker.pod.clone(),
                 why: "timed out".to_owned(),
             })?,
-            Query::Volume(broker) => Answer::Volume(self.server(broker).volume.clone()),
+            Query::Volume(broker) => CopyQueryAnswer::Volume(self.server(broker).volume.clone()),
             Query::Pod(broker) => {
                 let mut pod = self.server(broker).pod;
                 pod.is_ready = self.server(broker).runs(now);
-                Answer::Pod(pod)
+                CopyQueryAnswer::Pod(pod)
             }
             Query::Lineage(logs) => {
                 let differs = self
                     .server(&logs[0].0)
                     .clone()
                     .differs(self.server(&logs[1].0));
-                Answer::Lineage(if differs {
-                    Lineage::Diverged
+                CopyQueryAnswer::Lineage(if differs {
+                    LogComparison::Diverged
                 } else {
-                    Lineage::Shared
+                    LogComparison::Shared
                 })
             }
             Query::Parts(broker) => {
                 let server = self.server(broker);
-                Answer::Paths(
+                CopyQueryAnswer::Paths(
                     server
                         .log
                         .keys()
@@ -215,14 +219,14 @@ impl Simulation for Group {
                         .collect(),
                 )
             }
-            Query::Staged(seed) => Answer::Paths(
+            Query::Staged(seed) => CopyQueryAnswer::Paths(
                 self.server(&seed.replica)
                     .staged
                     .iter()
                     .map(|it| it.0.clone())
                     .collect(),
             ),
-            Query::Queues(broker) => Answer::Paths(self.server(broker).queues.clone()),
+            Query::Queues(broker) => CopyQueryAnswer::Paths(self.server(broker).queues.clone()),
             Query::Comparison(pair) => {
                 let [copy, own] = pair
                     .each_ref()
@@ -238,11 +242,10 @@ impl Simulation for Group {
                         _ => found.add(ReplicaMismatchKind::Stale, queue),
                     }
                 }
-                Answer::Comparison(Some(found))
+                CopyQueryAnswer::Comparison(Some(found))
             }
-            Query::Record(_) => Answer::Record(self.election(now)),
-            Query::Positions(_) => Answer::Positions(Some(self.positions.clone())),
-            _ => unreachable!(),
+            Query::Record(_) => CopyQueryAnswer::Record(self.election(now)),
+            Query::Positions(_) => CopyQueryAnswer::Positions(Some(self.positions.clone())),
         })
     }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::api::{Refusal, Result};
+use crate::api::{Result, UserFacingError};
 use crate::doctor::catalog::FindingKind;
 use crate::doctor::examiner::{
     ProductChecks, SETTINGS, ServerQueryContext, with_server_timeout, with_timeout,
@@ -46,7 +46,7 @@ async fn examine(servers: ServerQueryContext<'_>, found: &mut Diagnosis) -> Resu
         let client = api.client(&seen.desired.namespace).filter(|_| is_thorough);
         let pairs =
             with_server_timeout(divergence::query(seen, access, &clusters, client.as_ref())).await;
-        Ok::<_, Refusal>((rocketmq::name_pods(clusters, access), pairs))
+        Ok::<_, UserFacingError>((rocketmq::name_pods(clusters, access), pairs))
     };
     let (brokers, consumers, survey) = futures::join!(
         brokers,

@@ -13,7 +13,6 @@ use crate::doctor::finding::Finding;
 #[derive(Clone, Debug, Default, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[schemars(rename = "SiteNode")]
-#[non_exhaustive]
 pub struct Node {
     /// `CLUSTER/NAMESPACE/RELEASE`, or the address.
     pub label: String,
@@ -32,7 +31,6 @@ pub struct Node {
 /// What has not reached the follower yet.
 #[derive(Clone, Copy, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub enum Lag {
     /// Bytes of the replication stream that the primary's slowest standby has not acknowledged.
     Bytes(u64),
@@ -44,7 +42,6 @@ pub enum Lag {
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[schemars(rename = "SiteLink")]
-#[non_exhaustive]
 pub struct Link {
     /// What it does.
     pub kind: LinkKind,
@@ -64,7 +61,6 @@ pub struct Link {
 /// Sites that belong together.
 #[derive(Clone, Debug, Default, JsonSchema, PartialEq, Serialize)]
 #[schemars(rename = "SiteGroup")]
-#[non_exhaustive]
 pub struct Group {
     /// The releases, followed by the unknown addresses.
     pub nodes: Vec<Node>,

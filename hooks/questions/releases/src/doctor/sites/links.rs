@@ -1,7 +1,7 @@
 //! The interface through which a product family discovers its links to other sites.
 
 use futures::future::LocalBoxFuture;
-use midships_model::desired::Desired;
+use midships_model::desired::DesiredRelease;
 use midships_model::fields::network::ServiceType;
 use midships_model::view::ReleaseValues;
 use serde_json::Value;
@@ -20,9 +20,9 @@ pub(in crate::doctor) struct LinkDiscovery {
     /// queried.
     pub(super) is_active: fn(ReleaseValues<'_>) -> bool,
     /// Fills in the site's role, name and remote addresses from the Helm values.
-    pub(super) describe: fn(&Desired<Value>, &mut Site),
+    pub(super) describe: fn(&DesiredRelease<Value>, &mut Site),
     /// Returns the Services and ports through which a standby reaches the release.
-    pub(super) entrances: fn(&Desired<Value>) -> Vec<StandbyServicePort>,
+    pub(super) entrances: fn(&DesiredRelease<Value>) -> Vec<StandbyServicePort>,
     /// Queries the servers, and adds the link state that they report.
     pub(super) query: for<'a> fn(LinkedRelease<'a>, &'a mut Site) -> LocalBoxFuture<'a, Result<()>>,
 }

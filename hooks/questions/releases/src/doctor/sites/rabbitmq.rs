@@ -1,7 +1,7 @@
 //! The federation links and shovels of RabbitMQ.
 
 use k8s_openapi::api::core::v1::Secret;
-use midships_model::desired::Desired;
+use midships_model::desired::DesiredRelease;
 use midships_model::view::ReleaseValues;
 use serde_json::Value;
 
@@ -9,7 +9,7 @@ use super::addresses::amqp_peer;
 use super::links::{LinkDiscovery, LinkedRelease};
 use super::site::{LinkKind, RemoteAddress, RemoteConsumer, Site};
 use crate::access::{items, text};
-use crate::api::{DynApi, Refusal, Result, resources};
+use crate::api::{DynApi, Result, UserFacingError, resources};
 use crate::families;
 
 pub(in crate::doctor) const LINKS: LinkDiscovery = LinkDiscovery {
@@ -23,7 +23,7 @@ pub(in crate::doctor) const LINKS: LinkDiscovery = LinkDiscovery {
 
 /// Sets the site's RabbitMQ cluster name from the Helm values instead of querying it. The name
 /// identifies the site's backlog on an upstream, which matters most while the site is down.
-fn describe(desired: &Desired<Value>, site: &mut Site) {
+fn describe(desired: &DesiredRelease<Value>, site: &mut Site) {
     let configuration = desired.view().tuning().configuration();
     site.identity = match text(configuration, "/cluster_name") {
         "" => format!("{}.{}", site.full_name, site.namespace),
@@ -77,7 +77,8 @@ async fn query(linked: LinkedRelease<'_>, site: &mut Site) -> Result<()> {
     site.peers = peers(api, &linked.place.namespace, observed.values()).await?;
     let access = observed.reach(api, &linked.place).await?;
     let (client, scope) = families::rabbitmq::connect(&access)?;
-    let failed = |error: midships_client_rabbitmq::Error| Refusal::unusable(error.to_string());
+    let failed =
+        |error: midships_client_rabbitmq::Error| UserFacingError::unusable(error.to_string());
     let attempts = scope.endpoints.iter().map(|endpoint| {
         Box::pin(async { Ok((client.overview(&endpoint.address).await?, &endpoint.address)) })
     });

@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures::future::LocalBoxFuture;
 use futures::{StreamExt, stream};
 use k8s_openapi::api::core::v1::{Node, Service};
-use midships_model::desired::Desired;
+use midships_model::desired::DesiredRelease;
 use midships_model::model::release_reference;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -14,7 +14,7 @@ use serde_json::Value;
 use super::addresses::of_services;
 use super::links::{LinkDiscovery, LinkedRelease, is_exposed};
 use super::site::{FLAGS, Site};
-use crate::api::{Api, DynApi, Refusal, ReleaseRef, Result, resources};
+use crate::api::{Api, DynApi, ReleaseRef, Result, UserFacingError, resources};
 use crate::details::CLUSTER;
 use crate::doctor::examiners;
 use crate::doctor::finding::Diagnosis;
@@ -28,7 +28,6 @@ const PATIENCE: Duration = Duration::from_secs(12);
 
 /// The sites in one cluster.
 #[derive(Clone, Debug, Default, JsonSchema, PartialEq, Serialize)]
-#[non_exhaustive]
 #[schemars(rename = "Survey")]
 pub struct ClusterSites {
     /// The releases that connect to another site or that one could connect to.
@@ -66,7 +65,7 @@ fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, 
             let mut result = Ok(());
             if (links.is_active)(desired.view()) {
                 let late = |_| {
-                    Err(Refusal::unusable(format!(
+                    Err(UserFacingError::unusable(format!(
                         "no response within {} s",
                         PATIENCE.as_secs()
                     )))
@@ -122,7 +121,7 @@ fn describe(
     cluster: Option<&str>,
     links: &LinkDiscovery,
     release: &Release,
-    desired: &Desired<Value>,
+    desired: &DesiredRelease<Value>,
 ) -> Site {
     let mut site = Site {
         cluster: cluster.unwrap_or_default().to_owned(),

@@ -3,7 +3,7 @@
 
 use midships_model::backup::Location;
 use midships_model::backup::location::StoreType;
-use midships_model::desired::Desired;
+use midships_model::desired::DesiredRelease;
 use midships_model::manifest::values::ClusterReplication;
 use serde_json::{Value, json};
 
@@ -62,7 +62,7 @@ fn assignments(fields: &[&str], location: &Location, keeps_default: bool) -> Vec
 
 /// Fills in where a Redis Cluster stores its write log and which other site's log it reads, from
 /// its Helm values.
-pub(super) fn describe(desired: &Desired<Value>, site: &mut Site) {
+pub(super) fn describe(desired: &DesiredRelease<Value>, site: &mut Site) {
     let (values, backup) = (desired.view(), desired.view().backup());
     let replication: ClusterReplication = values.replication().parse().unwrap_or_default();
     let destination = backup.destination().unwrap_or_default();

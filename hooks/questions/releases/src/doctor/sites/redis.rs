@@ -1,7 +1,7 @@
 //! The link between a Redis primary and its standby.
 
-use midships_client_redis::Information;
-use midships_model::desired::Desired;
+use midships_client_redis::InfoFields;
+use midships_model::desired::DesiredRelease;
 use midships_model::redis::replication::Role as DeclaredRole;
 use midships_model::{redis, redis_cluster, redis_sentinel};
 use serde_json::Value;
@@ -31,7 +31,7 @@ pub(in crate::doctor) const LINKS: LinkDiscovery = LinkDiscovery {
 };
 
 /// The Services and the port that lead to a Redis release's master.
-fn entrances(desired: &Desired<Value>) -> Vec<StandbyServicePort> {
+fn entrances(desired: &DesiredRelease<Value>) -> Vec<StandbyServicePort> {
     let port = if desired.view().has_tls() {
         "tls"
     } else {
@@ -48,7 +48,7 @@ fn entrances(desired: &Desired<Value>) -> Vec<StandbyServicePort> {
         .collect()
 }
 
-fn describe(desired: &Desired<Value>, site: &mut Site) {
+fn describe(desired: &DesiredRelease<Value>, site: &mut Site) {
     let (values, replication) = (desired.view(), desired.view().replication());
     site.role = match replication.role().known() {
         Some(DeclaredRole::Primary) => Role::Primary,
@@ -125,8 +125,8 @@ fn add_obstacles(found: &Diagnosis, site: &mut Site) {
     );
 }
 
-pub(super) fn add_replication(servers: &[&Information], site: &mut Site) {
-    let is_master = |server: &&&Information| server.text("role") == Some("master");
+pub(super) fn add_replication(servers: &[&InfoFields], site: &mut Site) {
+    let is_master = |server: &&&InfoFields| server.text("role") == Some("master");
     let master = servers.iter().find(is_master);
     let Some(server) = master.or(servers.first()) else {
         return;

@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 
 use midships_client_rocketmq::{Reply, Request};
-use midships_model::desired::Desired;
+use midships_model::desired::DesiredRelease;
 use midships_model::rocketmq::{self, NameServerSource};
-use midships_questions_rocketmq::Servers;
+use midships_questions_rocketmq::AdminTransport;
 use serde_json::Value;
 
 use super::addresses::peer;
 use super::links::{LinkDiscovery, LinkedRelease, is_exposed};
 use super::site::{LinkKind, RemoteConsumer, Site};
 use crate::access::ReleaseConnectionInfo;
-use crate::api::{Refusal, Result};
+use crate::api::{Result, UserFacingError};
 use crate::families;
 
 pub(in crate::doctor) const LINKS: LinkDiscovery = LinkDiscovery {
@@ -28,7 +28,7 @@ pub(in crate::doctor) const LINKS: LinkDiscovery = LinkDiscovery {
     query: |linked, site| Box::pin(query(linked, site)),
 };
 
-fn describe(desired: &Desired<Value>, site: &mut Site) {
+fn describe(desired: &DesiredRelease<Value>, site: &mut Site) {
     let values = desired.view();
     if values
         .name_servers()
@@ -61,7 +61,7 @@ async fn registered_brokers(access: &ReleaseConnectionInfo) -> Result<Vec<Remote
     for address in &scope.name_servers {
         let answer = pods.call(address, &Request::ClusterInfo).await;
         let Reply::ClusterInfo(listed) = answer
-            .map_err(|error| Refusal::unusable(error.to_string()))?
+            .map_err(|error| UserFacingError::unusable(error.to_string()))?
             .reply
         else {
             continue;

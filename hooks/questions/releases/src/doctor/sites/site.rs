@@ -11,7 +11,6 @@ pub(super) const FLAGS: &str = " {flags}";
 
 /// A release's part in a Redis pair.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-#[non_exhaustive]
 pub enum Role {
     /// The values set no role.
     #[default]
@@ -24,7 +23,6 @@ pub enum Role {
 
 /// What a link does.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-#[non_exhaustive]
 pub enum LinkKind {
     /// A Redis standby replicates from the other end.
     Replication,

@@ -18,7 +18,6 @@ const MOST_SILENT_SECONDS: u64 = 5;
 /// One upgrade of a switchover.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[schemars(rename = "SwitchoverStep")]
-#[non_exhaustive]
 pub struct Step {
     /// The release to upgrade, as `CLUSTER/NAMESPACE/RELEASE`.
     pub site: String,
@@ -31,7 +30,6 @@ pub struct Step {
 /// A switchover from the primary to one standby.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Switchover {
     /// The standby that becomes the primary.
     pub to: String,

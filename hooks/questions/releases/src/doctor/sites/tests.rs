@@ -1,6 +1,6 @@
 //! Joins constructed sites. The scenarios `fleet` and `two-sites` cover real servers.
 
-use midships_client_redis::Information;
+use midships_client_redis::InfoFields;
 use serde_json::json;
 
 use super::addresses::{amqp_peer, of_services, peer};
@@ -36,7 +36,7 @@ fn site(cluster: &str, chart: &str, port: u16) -> Site {
 
 fn with_info(mut site: Site, info: &str) -> Site {
     let info = format!("master_repl_offset:900 used_memory:2097152 master_replid2:000 {info}");
-    add_replication(&[&Information::of(&info.replace(' ', "\r\n"))], &mut site);
+    add_replication(&[&InfoFields::of(&info.replace(' ', "\r\n"))], &mut site);
     site
 }
 

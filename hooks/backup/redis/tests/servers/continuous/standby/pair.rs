@@ -11,10 +11,12 @@ use midships_backup::Result;
 use midships_backup::codec::DecryptionKeys;
 use midships_backup::continuous::now;
 use midships_backup::store::Store;
-use midships_backup_redis::continuous::standby::{self, Link, Member, Site, StandbySettings};
-use midships_client_redis::{Client, Information};
+use midships_backup_redis::continuous::standby::{
+    self, ReplicaConnection, StandbyEnvironment, StandbyServer, StandbySettings,
+};
+use midships_client_redis::{Client, InfoFields};
 use midships_model::redis::cluster_standby::{
-    Record, StandbyProblem, StandbyStatus, Stop, StopResponse,
+    StandbyProblem, StandbyRecord, StandbyStatus, StopRequest, StopResponse,
 };
 
 use crate::continuous::recorder::Recorder;
@@ -23,11 +25,11 @@ use crate::support::{Server, cluster, in_task, until};
 pub struct Surroundings {
     settings: StandbySettings,
     store: Store,
-    pub record: Mutex<Record>,
+    pub record: Mutex<StandbyRecord>,
     is_stopping: AtomicBool,
 }
 
-impl Site for Surroundings {
+impl StandbyEnvironment for Surroundings {
     fn settings(&self) -> &StandbySettings {
         &self.settings
     }
@@ -40,15 +42,15 @@ impl Site for Surroundings {
         Ok((self.store.clone(), DecryptionKeys::default()))
     }
 
-    fn secure(&self, socket: TcpStream) -> Result<Box<dyn Link>> {
+    fn secure(&self, socket: TcpStream) -> Result<Box<dyn ReplicaConnection>> {
         Ok(Box::new(socket))
     }
 
-    fn incompatibility(&self, _: &Information, _: &str, _: &str) -> Option<String> {
+    fn incompatibility(&self, _: &InfoFields, _: &str, _: &str) -> Option<String> {
         None
     }
 
-    fn record(&self) -> Option<Record> {
+    fn record(&self) -> Option<StandbyRecord> {
         Some(self.record.lock().unwrap().clone())
     }
 
@@ -99,7 +101,7 @@ impl Pair {
         };
         let servers: Vec<_> = (0..shards * per_shard).map(start).collect();
         let members = servers.iter().enumerate().map(|(index, it)| {
-            Member::new(format!("pod-{index}"), it.address(), index / per_shard)
+            StandbyServer::new(format!("pod-{index}"), it.address(), index / per_shard)
         });
         let directory = servers[0].directory.path().to_owned();
         let mut settings = StandbySettings::new(
@@ -206,7 +208,7 @@ impl Pair {
 
     /// Asks for a promotion, and returns the final response.
     pub fn request_stop(&self, is_forced: bool, time: Option<i64>) -> StopResponse {
-        let mut stop = Stop::default();
+        let mut stop = StopRequest::default();
         (stop.id, stop.is_forced) = (fastrand::u64(..), is_forced);
         stop.time = time
             .map(midships_backup::continuous::shown)
