@@ -19,7 +19,7 @@ const REPLACEMENTS: [(&str, &str); 7] = [
 ];
 
 /// The directory for the build script's output.
-pub fn out_directory() -> io::Result<PathBuf> {
+pub(crate) fn out_directory() -> io::Result<PathBuf> {
     env::var_os("OUT_DIR")
         .map(PathBuf::from)
         .ok_or_else(|| io::Error::other("OUT_DIR is not set"))
@@ -27,7 +27,7 @@ pub fn out_directory() -> io::Result<PathBuf> {
 
 /// Links the package's binaries statically, unless they already are or the target is not GNU/Linux. Sets `cfg(static_glibc)` if
 /// they are static in the end.
-pub fn configure() -> io::Result<()> {
+pub(crate) fn configure() -> io::Result<()> {
     println!("cargo::rustc-check-cfg=cfg(static_glibc)");
     let target = |key: &str| env::var(format!("CARGO_CFG_TARGET_{key}")).unwrap_or_default();
     if target("OS") != "linux" || target("ENV") != "gnu" {

@@ -50,7 +50,7 @@ async fn run(client: &Client, pod: &Pod, script: &str) -> Option<String> {
 
 /// Returns the deleted data files that a pod's server has open, or `None` if the exec into the pod
 /// fails.
-pub async fn find(client: &Client, pod: &Pod) -> Option<BTreeSet<String>> {
+pub(crate) async fn find(client: &Client, pod: &Pod) -> Option<BTreeSet<String>> {
     Some(parse(&run(client, pod, LIST).await?, data_mount(pod)?.1))
 }
 

@@ -196,7 +196,7 @@ impl LogArchiveStream {
 ///
 /// # Errors
 /// When the release does not exist, or the caller may not read it.
-pub async fn archive(
+pub(crate) async fn archive(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,

@@ -25,7 +25,7 @@ impl std::fmt::Debug for CallerToken {
 
 impl CallerToken {
     /// The name of the security scheme in the `OpenAPI` document.
-    pub const SCHEME: &'static str = "token";
+    pub(crate) const SCHEME: &'static str = "token";
 
     /// The value of the `Authorization` header for requests to the API server.
     pub fn authorization(&self) -> HeaderValue {

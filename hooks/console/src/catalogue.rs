@@ -19,7 +19,7 @@ const SCHEMAS: &str = "schemas/";
 
 /// A chart.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
-pub struct Chart {
+pub(crate) struct Chart {
     /// Chart name.
     pub name: String,
     /// Chart version.

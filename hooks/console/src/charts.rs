@@ -7,7 +7,8 @@ use midships_generate::{ChangePreview, Finding, UpgradeChanges};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub use crate::catalogue::{Catalogue, Chart};
+pub use crate::catalogue::Catalogue;
+pub(crate) use crate::catalogue::Chart;
 use crate::problem::{ProblemDetails, Result};
 use crate::request::{AuthenticatedCaller, JsonBody, ObjectName, PathParameters};
 use crate::state::SharedState;
@@ -15,7 +16,7 @@ use crate::state::SharedState;
 /// Selects a form file.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "File")]
-pub struct FormFilePath {
+pub(crate) struct FormFilePath {
     /// File name, from a chart's `files`.
     pub(crate) file: String,
 }
@@ -23,7 +24,7 @@ pub struct FormFilePath {
 /// Selects a chart.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "Which")]
-pub struct ChartPath {
+pub(crate) struct ChartPath {
     /// Chart name.
     pub(crate) chart: ObjectName,
 }
@@ -32,7 +33,7 @@ pub struct ChartPath {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Edited")]
-pub struct ValuesChange {
+pub(crate) struct ValuesChange {
     /// Current values of the release.
     old: String,
     /// Proposed values.
@@ -43,7 +44,7 @@ pub struct ValuesChange {
 #[derive(Debug, JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[schemars(rename = "Preview")]
-pub struct ValuesChangePreview {
+pub(crate) struct ValuesChangePreview {
     /// The change report; null if the new values are invalid.
     pub changes: Option<UpgradeChanges>,
     /// Validation errors in the new values.
@@ -53,7 +54,7 @@ pub struct ValuesChangePreview {
 /// A validation error.
 #[derive(Debug, JsonSchema, Serialize)]
 #[schemars(rename = "Wrong")]
-pub struct ValidationError {
+pub(crate) struct ValidationError {
     /// The field's path, such as `brokers.groups`; empty for the values as a whole.
     pub path: String,
     /// The problem and how to fix it.
@@ -73,7 +74,7 @@ impl From<&Finding> for ValidationError {
 ///
 /// # Errors
 /// When the token is not accepted.
-pub async fn charts(
+pub(crate) async fn charts(
     State(shared): State<SharedState>,
     _: AuthenticatedCaller,
 ) -> Result<Json<Vec<Chart>>> {
@@ -84,7 +85,7 @@ pub async fn charts(
 ///
 /// # Errors
 /// When there is no such file, or the token is not accepted.
-pub async fn file(
+pub(crate) async fn file(
     State(shared): State<SharedState>,
     _: AuthenticatedCaller,
     PathParameters(FormFilePath { file }): PathParameters<FormFilePath>,
@@ -96,7 +97,7 @@ pub async fn file(
 ///
 /// # Errors
 /// When the chart is unknown, the old values are invalid, or the token is rejected.
-pub async fn changes(
+pub(crate) async fn changes(
     State(shared): State<SharedState>,
     _: AuthenticatedCaller,
     PathParameters(ChartPath { chart }): PathParameters<ChartPath>,

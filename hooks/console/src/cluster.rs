@@ -121,7 +121,7 @@ impl KubernetesConnection {
 
     /// Binds the client to a caller's token.
     #[must_use]
-    pub fn asked_by<'a>(&'a self, caller: &'a CallerToken) -> CallerApi<'a> {
+    pub(crate) fn asked_by<'a>(&'a self, caller: &'a CallerToken) -> CallerApi<'a> {
         CallerApi {
             cluster: self,
             caller,
@@ -187,7 +187,7 @@ impl KubernetesConnection {
     ///
     /// # Errors
     /// When the request fails or times out, or the response has an error status or cannot be parsed.
-    pub async fn ask<T: DeserializeOwned>(
+    pub(crate) async fn ask<T: DeserializeOwned>(
         &self,
         caller: &CallerToken,
         object: &str,
@@ -206,7 +206,7 @@ impl KubernetesConnection {
     ///
     /// # Errors
     /// When the token is rejected or anonymous, or the API server does not respond.
-    pub async fn identify(&self, caller: &CallerToken) -> Result<String> {
+    pub(crate) async fn identify(&self, caller: &CallerToken) -> Result<String> {
         let api = self.asked_by(caller);
         let reviews = resources(&api, None).about("SelfSubjectReview");
         let review = reviews.create(&SelfSubjectReview::default()).await?;
@@ -227,7 +227,7 @@ impl KubernetesConnection {
     ///
     /// # Errors
     /// When the token is rejected, or the API server does not respond.
-    pub async fn rights(&self, caller: &CallerToken, namespace: &str) -> Result<String> {
+    pub(crate) async fn rights(&self, caller: &CallerToken, namespace: &str) -> Result<String> {
         let api = self.asked_by(caller);
         let mut review = SelfSubjectRulesReview::default();
         review.spec.namespace = Some(namespace.to_owned());
@@ -239,7 +239,7 @@ impl KubernetesConnection {
     ///
     /// # Errors
     /// When the object already exists, the caller lacks permission, or the API server does not respond.
-    pub async fn create<T: Serialize + DeserializeOwned>(
+    pub(crate) async fn create<T: Serialize + DeserializeOwned>(
         &self,
         caller: &CallerToken,
         path: &str,
@@ -258,7 +258,7 @@ impl KubernetesConnection {
     /// # Errors
     /// When the caller lacks permission, the UID differs, or the API server does not respond. An already deleted object is not an
     /// error.
-    pub async fn delete(
+    pub(crate) async fn delete(
         &self,
         caller: &CallerToken,
         path: &str,
@@ -275,7 +275,7 @@ impl KubernetesConnection {
     ///
     /// # Errors
     /// When the caller lacks permission, the UID differs, or the API server does not respond.
-    pub async fn patch(
+    pub(crate) async fn patch(
         &self,
         caller: &CallerToken,
         path: &str,
@@ -305,7 +305,7 @@ fn permissions_key(review: SelfSubjectRulesReview, caller: &CallerToken) -> Stri
 /// A Kubernetes API client that sends one caller's token. It implements the [`Api`] trait, through
 /// which release queries read the cluster.
 #[derive(Debug)]
-pub struct CallerApi<'a> {
+pub(crate) struct CallerApi<'a> {
     cluster: &'a KubernetesConnection,
     caller: &'a CallerToken,
 }
@@ -348,7 +348,7 @@ impl Api for CallerApi<'_> {
 ///
 /// # Errors
 /// When reading fails or times out.
-pub async fn text(answer: Response<Body>) -> Result<String> {
+pub(crate) async fn text(answer: Response<Body>) -> Result<String> {
     let text = bytes(answer, usize::MAX).await?;
     Ok(String::from_utf8_lossy(&text).into_owned())
 }
@@ -357,7 +357,7 @@ pub async fn text(answer: Response<Body>) -> Result<String> {
 ///
 /// # Errors
 /// When reading fails or times out, or the body is too long.
-pub async fn bytes(answer: Response<Body>, most: usize) -> Result<Vec<u8>> {
+pub(crate) async fn bytes(answer: Response<Body>, most: usize) -> Result<Vec<u8>> {
     let object = "container log";
     let body = Limited::new(answer.into_body(), most).collect();
     let body = tokio::time::timeout(TIMEOUT, body).await;

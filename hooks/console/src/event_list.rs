@@ -21,7 +21,7 @@ const MOST: usize = 200;
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[schemars(rename = "Told")]
-pub struct ListedEvent {
+pub(crate) struct ListedEvent {
     /// Time of the most recent occurrence.
     pub seen: Option<String>,
     /// Whether the Event type is `Warning`.

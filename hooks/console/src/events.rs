@@ -6,7 +6,7 @@ use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Response};
 
 use crate::caller::CallerToken;
-pub use crate::event_list::ListedEvent;
+pub(crate) use crate::event_list::ListedEvent;
 use crate::event_list::list_events;
 use crate::live;
 use crate::looks::WatchSubject;
@@ -21,7 +21,7 @@ use crate::state::SharedState;
 ///
 /// # Errors
 /// When the caller may not see the Events of the namespace.
-pub async fn events(
+pub(crate) async fn events(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,

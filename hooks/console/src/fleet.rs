@@ -113,7 +113,7 @@ impl RemoteCluster {
             .then_some(address)
     }
 
-    pub fn connect(&self) -> Result<KubernetesConnection, String> {
+    pub(crate) fn connect(&self) -> Result<KubernetesConnection, String> {
         let failed = |field: &str, why: &dyn std::fmt::Display| {
             format!("cluster {}: {field}: {why}", self.name)
         };

@@ -133,7 +133,7 @@ impl WatchStream {
 ///
 /// # Errors
 /// When the release does not exist, or the caller may not read it.
-pub async fn watch(
+pub(crate) async fn watch(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,

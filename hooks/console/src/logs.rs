@@ -28,7 +28,7 @@ const LONGEST_LINE: usize = 1 << 20;
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Part")]
-pub struct LogOptions {
+pub(crate) struct LogOptions {
     /// Container name. Optional if the pod has only one container.
     container: Option<Label>,
     /// Return the log of the previous container instance.
@@ -178,7 +178,7 @@ async fn open_stream(
 ///
 /// # Errors
 /// When there is no such container, or the caller may not read its log.
-pub async fn log(
+pub(crate) async fn log(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(whose): PathParameters<PodSelector>,

@@ -13,7 +13,11 @@ use crate::problem::{ProblemDetails, Result};
 use crate::state::SharedState;
 
 /// Middleware that records each request's endpoint, status and duration.
-pub async fn measure(State(shared): State<SharedState>, request: Request, next: Next) -> Response {
+pub(crate) async fn measure(
+    State(shared): State<SharedState>,
+    request: Request,
+    next: Next,
+) -> Response {
     let path = request
         .extensions()
         .get::<MatchedPath>()
@@ -30,7 +34,7 @@ pub async fn measure(State(shared): State<SharedState>, request: Request, next: 
 ///
 /// # Errors
 /// Never in practice, because the text is written to memory.
-pub async fn metrics(State(shared): State<SharedState>) -> Result<Response> {
+pub(crate) async fn metrics(State(shared): State<SharedState>) -> Result<Response> {
     let mut text = String::new();
     encode(&mut text, &shared.measures().registry).map_err(ProblemDetails::bug)?;
     let media_type = "application/openmetrics-text; version=1.0.0; charset=utf-8";

@@ -77,7 +77,7 @@ impl ServerMetrics {
 
     /// The gauge of open watch, log and terminal streams.
     #[must_use]
-    pub fn watchers(&self) -> &Gauge {
+    pub(crate) fn watchers(&self) -> &Gauge {
         &self.watchers
     }
 }

@@ -19,7 +19,7 @@ pub struct Error {
 ///
 /// # Errors
 /// When the directory or one of the files cannot be read.
-pub fn texts(directory: &Path) -> Result<BTreeMap<String, String>, Error> {
+pub(crate) fn texts(directory: &Path) -> Result<BTreeMap<String, String>, Error> {
     let mut texts = BTreeMap::new();
     for entry in std::fs::read_dir(directory).context(Snafu { path: directory })? {
         let path = entry.context(Snafu { path: directory })?.path();

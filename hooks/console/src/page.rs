@@ -20,7 +20,7 @@ pub(crate) const FORMS_ONLY: &str = "forms";
 ///
 /// # Errors
 /// When the binary was built without the page, or the system's random number generator fails.
-pub async fn index(State(shared): State<SharedState>) -> Result<Response> {
+pub(crate) async fn index(State(shared): State<SharedState>) -> Result<Response> {
     render(&shared.configuration().path_prefix, "console")
 }
 
@@ -53,7 +53,7 @@ pub(crate) fn render(prefix: &str, mode: &str) -> Result<Response> {
 }
 
 /// Serves the page's script bundle, compressed with gzip.
-pub async fn script() -> Response {
+pub(crate) async fn script() -> Response {
     let headers = [
         (CONTENT_TYPE, "text/javascript; charset=utf-8"),
         (CONTENT_ENCODING, "gzip"),

@@ -30,7 +30,7 @@ const APPS: &str = "/apis/apps/v1";
 /// Selects a pod.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "Whose")]
-pub struct PodSelector {
+pub(crate) struct PodSelector {
     /// Pod namespace.
     pub namespace: Label,
     /// Pod name.
@@ -42,7 +42,11 @@ impl PodSelector {
     ///
     /// # Errors
     /// When the pod does not exist, or the caller may not read it.
-    pub async fn find(&self, cluster: &KubernetesConnection, caller: &CallerToken) -> Result<Pod> {
+    pub(crate) async fn find(
+        &self,
+        cluster: &KubernetesConnection,
+        caller: &CallerToken,
+    ) -> Result<Pod> {
         let api = cluster.asked_by(caller);
         let pods = resources(&api, Some(self.namespace.as_str()));
         Ok(pods
@@ -56,7 +60,7 @@ impl PodSelector {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Meant")]
-pub struct EvictionPrecondition {
+pub(crate) struct EvictionPrecondition {
     /// The pod's `uid`.
     uid: ObjectName,
 }
@@ -64,7 +68,7 @@ pub struct EvictionPrecondition {
 /// An evicted pod.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 #[schemars(rename = "Going")]
-pub struct EvictedPod {
+pub(crate) struct EvictedPod {
     /// Pod name.
     pub pod: String,
 }
@@ -74,7 +78,7 @@ pub struct EvictedPod {
 /// # Errors
 /// When the pod belongs to no release or has already been replaced, its PodDisruptionBudget forbids the eviction, its replacement
 /// would be denied, or the caller may not evict pods.
-pub async fn evict(
+pub(crate) async fn evict(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(whose): PathParameters<PodSelector>,
@@ -106,7 +110,7 @@ pub async fn evict(
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Renewal")]
-pub struct RestartRequest {
+pub(crate) struct RestartRequest {
     /// Names of the workloads to restart. Defaults to all workloads of the release.
     #[serde(default)]
     workloads: Vec<ObjectName>,
@@ -117,7 +121,7 @@ pub struct RestartRequest {
 /// # Errors
 /// When the release's values or a running operation prevent it, a named workload does not exist, or the caller may not patch the
 /// workloads.
-pub async fn restart(
+pub(crate) async fn restart(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,

@@ -53,7 +53,7 @@ pub fn read(directory: &Path) -> Result<Policies, Error> {
 /// Selects a post-render policy.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "Which")]
-pub struct PolicyPath {
+pub(crate) struct PolicyPath {
     /// Policy name.
     policy: ObjectName,
 }
@@ -62,7 +62,7 @@ pub struct PolicyPath {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Place")]
-pub struct PostRenderOptions {
+pub(crate) struct PostRenderOptions {
     /// Default namespace for objects that do not set one.
     namespace: Option<Label>,
 }
@@ -71,7 +71,7 @@ pub struct PostRenderOptions {
 ///
 /// # Errors
 /// When the policy is unknown, the body is not YAML, an object violates a rule, or the token is rejected.
-pub async fn render(
+pub(crate) async fn render(
     State(shared): State<SharedState>,
     _: AuthenticatedCaller,
     PathParameters(PolicyPath { policy }): PathParameters<PolicyPath>,

@@ -38,18 +38,18 @@ impl ProblemDetails {
     }
 
     /// A 400 Bad Request, for invalid input.
-    pub fn malformed(detail: impl Into<String>) -> Self {
+    pub(crate) fn malformed(detail: impl Into<String>) -> Self {
         Self::new(StatusCode::BAD_REQUEST, detail)
     }
 
     /// A 500 Internal Server Error, for a bug in the console.
-    pub fn bug(error: impl std::fmt::Display) -> Self {
+    pub(crate) fn bug(error: impl std::fmt::Display) -> Self {
         let detail = format!("internal error (a bug in midships-console): {error}");
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, detail)
     }
 
     /// A 404 Not Found, for a resource or feature that does not exist.
-    pub fn absent(detail: impl Into<String>) -> Self {
+    pub(crate) fn absent(detail: impl Into<String>) -> Self {
         Self::new(StatusCode::NOT_FOUND, detail)
     }
 

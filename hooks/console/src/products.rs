@@ -126,7 +126,7 @@ pub(crate) async fn on_own_thread<T: Send + 'static, F: Future<Output = T>>(
 ///
 /// # Errors
 /// When the caller may not read the release or its password Secret, or the servers cannot be queried.
-pub async fn topology(
+pub(crate) async fn topology(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
@@ -166,7 +166,7 @@ async fn report(query: Query, access: ReleaseConnectionInfo) -> Result<Json<Valu
 ///
 /// # Errors
 /// As [`topology`].
-pub async fn topics(
+pub(crate) async fn topics(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
@@ -182,7 +182,7 @@ pub async fn topics(
 ///
 /// # Errors
 /// As [`topology`].
-pub async fn groups(
+pub(crate) async fn groups(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
@@ -232,7 +232,7 @@ impl JsonSchema for ConsumerGroupName {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Whose")]
-pub struct OffsetFilter {
+pub(crate) struct OffsetFilter {
     /// Consumer group name. Defaults to all groups.
     group: Option<ConsumerGroupName>,
 }
@@ -241,7 +241,7 @@ pub struct OffsetFilter {
 ///
 /// # Errors
 /// As [`topology`].
-pub async fn offsets(
+pub(crate) async fn offsets(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
@@ -298,7 +298,7 @@ impl<const LONGEST: usize> JsonSchema for EscapedBytes<LONGEST> {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Wanted")]
-pub struct KeySearchOptions {
+pub(crate) struct KeySearchOptions {
     /// Glob pattern, such as `cart:*`. Defaults to all keys. Accepts the same escape sequences as `midships-hook redis keys`.
     pattern: Option<EscapedBytes<1_000>>,
     /// Maximum number of keys to return. Defaults to 100.
@@ -309,7 +309,7 @@ pub struct KeySearchOptions {
 ///
 /// # Errors
 /// As [`topology`], and when the pattern is invalid.
-pub async fn keys(
+pub(crate) async fn keys(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
@@ -333,7 +333,7 @@ pub async fn keys(
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Key")]
-pub struct KeySelector {
+pub(crate) struct KeySelector {
     /// Key name, escaped as in the `keys` response.
     key: EscapedBytes<5_000>,
 }
@@ -342,7 +342,7 @@ pub struct KeySelector {
 ///
 /// # Errors
 /// As [`keys`].
-pub async fn value(
+pub(crate) async fn value(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,

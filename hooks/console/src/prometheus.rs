@@ -59,7 +59,7 @@ struct TimeSeries {
 
 impl Prometheus {
     /// Creates a client, or `None` if no URL is configured.
-    pub fn new(settings: &PrometheusSettings) -> Result<Option<Self>, String> {
+    pub(crate) fn new(settings: &PrometheusSettings) -> Result<Option<Self>, String> {
         if settings.url.is_empty() {
             return Ok(None);
         }
@@ -90,13 +90,13 @@ impl Prometheus {
 
     /// Fetches all active alerts, of every release. The alerts endpoint has no filter, and querying
     /// the `ALERTS` series instead would not return the annotations.
-    pub async fn alerts(&self) -> Result<Vec<ActiveAlert>> {
+    pub(crate) async fn alerts(&self) -> Result<Vec<ActiveAlert>> {
         let list: AlertList = self.get("alerts", &[]).await?;
         Ok(list.alerts.unwrap_or_default())
     }
 
     /// The Unix times and finite values of a query that returns one series.
-    pub async fn range(
+    pub(crate) async fn range(
         &self,
         query: &str,
         start: i64,

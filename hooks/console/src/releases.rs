@@ -18,7 +18,7 @@ use crate::state::SharedState;
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Where")]
-pub struct ReleaseFilter {
+pub(crate) struct ReleaseFilter {
     /// List only the releases in this namespace.
     pub namespace: Option<Label>,
 }
@@ -26,7 +26,7 @@ pub struct ReleaseFilter {
 /// Selects a release.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "Which")]
-pub struct ReleasePath {
+pub(crate) struct ReleasePath {
     /// Release namespace.
     pub namespace: Label,
     /// The release's `fullName`, from the release list.
@@ -36,7 +36,7 @@ pub struct ReleasePath {
 impl ReleasePath {
     /// The release's namespace and full name, as release queries take them.
     #[must_use]
-    pub fn place(&self) -> ReleaseRef {
+    pub(crate) fn place(&self) -> ReleaseRef {
         ReleaseRef {
             namespace: self.namespace.to_string(),
             full_name: self.release.to_string(),
@@ -48,7 +48,7 @@ impl ReleasePath {
 ///
 /// # Errors
 /// When the token is rejected, or the API server does not respond.
-pub async fn releases(
+pub(crate) async fn releases(
     State(shared): State<SharedState>,
     caller: CallerToken,
     QueryParameters(asked): QueryParameters<ReleaseFilter>,
@@ -120,7 +120,7 @@ async fn find_releases(api: &CallerApi<'_>, namespace: Option<&str>) -> Result<R
 ///
 /// # Errors
 /// When the release does not exist, or the caller may not read it.
-pub async fn release(
+pub(crate) async fn release(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,

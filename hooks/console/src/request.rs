@@ -20,15 +20,15 @@ use crate::state::SharedState;
 /// A validated Kubernetes object name, which is safe to use in the path of an API request.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq)]
 #[serde(try_from = "String")]
-pub struct ObjectName<const LONGEST: usize = 253>(String);
+pub(crate) struct ObjectName<const LONGEST: usize = 253>(String);
 
 /// A namespace or release name. It is limited to 63 characters, like the label values in which it is used.
-pub type Label = ObjectName<63>;
+pub(crate) type Label = ObjectName<63>;
 
 impl<const LONGEST: usize> ObjectName<LONGEST> {
     /// The name as text.
     #[must_use]
-    pub fn as_str(&self) -> &str {
+    pub(crate) fn as_str(&self) -> &str {
         &self.0
     }
 
@@ -87,7 +87,7 @@ impl<const LONGEST: usize> JsonSchema for ObjectName<LONGEST> {
 /// A count in a request, validated to be within `LEAST..=MOST`.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq)]
 #[serde(try_from = "u32")]
-pub struct BoundedCount<const LEAST: u32, const MOST: u32>(pub u32);
+pub(crate) struct BoundedCount<const LEAST: u32, const MOST: u32>(pub u32);
 
 impl<const LEAST: u32, const MOST: u32> TryFrom<u32> for BoundedCount<LEAST, MOST> {
     type Error = String;
@@ -117,7 +117,7 @@ impl<const LEAST: u32, const MOST: u32> JsonSchema for BoundedCount<LEAST, MOST>
 
 /// Extracts path parameters, like [`Path`], but rejects with a [`ProblemDetails`].
 #[derive(Clone, Copy, Debug)]
-pub struct PathParameters<T>(pub T);
+pub(crate) struct PathParameters<T>(pub T);
 
 impl<T: DeserializeOwned + Send, S: Send + Sync> FromRequestParts<S> for PathParameters<T> {
     type Rejection = ProblemDetails;
@@ -138,7 +138,7 @@ impl<T: JsonSchema> OperationInput for PathParameters<T> {
 
 /// Extracts the query string, like [`Query`], but rejects with a [`ProblemDetails`].
 #[derive(Clone, Copy, Debug)]
-pub struct QueryParameters<T>(pub T);
+pub(crate) struct QueryParameters<T>(pub T);
 
 impl<T: DeserializeOwned, S: Send + Sync> FromRequestParts<S> for QueryParameters<T> {
     type Rejection = ProblemDetails;
@@ -159,7 +159,7 @@ impl<T: JsonSchema> OperationInput for QueryParameters<T> {
 
 /// Extracts a JSON body, like [`Json`], but rejects with a [`ProblemDetails`].
 #[derive(Clone, Copy, Debug)]
-pub struct JsonBody<T>(pub T);
+pub(crate) struct JsonBody<T>(pub T);
 
 impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for JsonBody<T> {
     type Rejection = ProblemDetails;
@@ -228,7 +228,7 @@ impl FromRequestParts<SharedState> for CallerToken {
 ///
 /// An unauthenticated request is rejected before the rest of it is parsed.
 #[derive(Clone, Copy, Debug)]
-pub struct AuthenticatedCaller;
+pub(crate) struct AuthenticatedCaller;
 
 impl FromRequestParts<SharedState> for AuthenticatedCaller {
     type Rejection = ProblemDetails;

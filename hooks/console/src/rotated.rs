@@ -27,12 +27,12 @@ const COMPRESSED: &str = ".gz";
 /// Source: `rotateLog` and `compressLog` in `pkg/kubelet/logs/container_log_manager.go`.
 #[derive(Clone, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
 #[serde(try_from = "String")]
-pub struct RotatedLogName(String);
+pub(crate) struct RotatedLogName(String);
 
 impl RotatedLogName {
     /// The name as text.
     #[must_use]
-    pub fn as_str(&self) -> &str {
+    pub(crate) fn as_str(&self) -> &str {
         &self.0
     }
 
@@ -89,7 +89,7 @@ impl JsonSchema for RotatedLogName {
 
 /// Identifies the directory of a container's log files on its node.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct LogDirectory {
+pub(crate) struct LogDirectory {
     /// The name of the node that runs the pod.
     pub node: String,
     /// The pod's namespace.
@@ -130,7 +130,7 @@ impl LogDirectory {
     ///
     /// # Errors
     /// When the caller lacks permission for `nodes/proxy`, or the node does not respond.
-    pub async fn files(
+    pub(crate) async fn files(
         &self,
         cluster: &KubernetesConnection,
         caller: &CallerToken,
@@ -148,7 +148,7 @@ impl LogDirectory {
     ///
     /// # Errors
     /// When the file no longer exists, the caller lacks permission for `nodes/proxy`, or the node does not respond.
-    pub async fn read(
+    pub(crate) async fn read(
         &self,
         cluster: &KubernetesConnection,
         caller: &CallerToken,
@@ -171,7 +171,7 @@ fn parse_listing(listing: &str) -> Vec<RotatedLogName> {
 /// Selects a container.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "Of")]
-pub struct ContainerSelector {
+pub(crate) struct ContainerSelector {
     #[serde(flatten)]
     whose: PodSelector,
     /// Container name.
@@ -204,7 +204,7 @@ impl ContainerSelector {
 
 /// The rotated logs of a container.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
-pub struct RotatedLogs {
+pub(crate) struct RotatedLogs {
     /// File names, oldest first.
     pub files: Vec<RotatedLogName>,
 }
@@ -213,7 +213,7 @@ pub struct RotatedLogs {
 ///
 /// # Errors
 /// When the pod does not exist, or the caller lacks permission for `nodes/proxy`.
-pub async fn list(
+pub(crate) async fn list(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(of): PathParameters<ContainerSelector>,
@@ -226,7 +226,7 @@ pub async fn list(
 /// Selects a rotated log file.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "Which")]
-pub struct RotatedLogSelector {
+pub(crate) struct RotatedLogSelector {
     #[serde(flatten)]
     of: ContainerSelector,
     /// File name.
@@ -237,7 +237,7 @@ pub struct RotatedLogSelector {
 ///
 /// # Errors
 /// When the file no longer exists, or the caller lacks permission for `nodes/proxy`.
-pub async fn log(
+pub(crate) async fn log(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(which): PathParameters<RotatedLogSelector>,

@@ -28,8 +28,8 @@ use crate::metrics::ServerMetrics;
 use crate::problem::{ProblemDetails, Result};
 use crate::prometheus::Prometheus;
 use crate::routes::endpoints;
+pub use crate::state::SharedState;
 use crate::state::{ClusterState, GlobalState, Policies};
-pub use crate::state::{SharedState, StreamPermit};
 use crate::{listener, measures, page};
 
 /// The default security headers: browsers must not load resources for a response, frame it, sniff its type or cache it.

@@ -48,7 +48,7 @@ const REFUSED: i32 = 10;
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 #[schemars(rename = "Startable")]
-pub enum ManualOperation {
+pub(crate) enum ManualOperation {
     /// Reconcile the release with its values: resume failed operations and repair faults.
     BringAbout,
     /// Transfer a `RocketMQ` topic to other brokers.
@@ -71,7 +71,7 @@ impl ManualOperation {
 /// An operation that can be started.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[schemars(rename = "Offer")]
-pub struct AvailableOperation {
+pub(crate) struct AvailableOperation {
     /// Operation name.
     pub operation: ManualOperation,
     /// The chart whose form describes the parameters; null if the operation has none.
@@ -87,7 +87,7 @@ pub struct AvailableOperation {
 /// Selects an operation of a release.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "Whose")]
-pub struct OperationPath {
+pub(crate) struct OperationPath {
     /// Release namespace.
     namespace: Label,
     /// The release's `fullName`, from the release list.
@@ -99,7 +99,7 @@ pub struct OperationPath {
 /// The action to perform on an operation.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq)]
 #[schemars(rename = "Act")]
-pub enum OperationAction {
+pub(crate) enum OperationAction {
     /// Dry run: return the plan without applying it.
     Plan,
     /// Start the operation, or resume it after a failure.
@@ -114,7 +114,7 @@ pub enum OperationAction {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Order")]
-pub struct OperationRequest {
+pub(crate) struct OperationRequest {
     /// The action to perform.
     act: OperationAction,
     /// Form values; omitted fields use the chart defaults. A rollback defaults to the values of the most recent run.
@@ -125,7 +125,7 @@ pub struct OperationRequest {
 /// The result of an operation request.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 #[schemars(rename = "Carried")]
-pub struct OperationResponse {
+pub(crate) struct OperationResponse {
     /// Name of the Job. Follow its progress in the pod log or the release's journal.
     pub job: String,
     /// The plan; null unless the action was `Plan`.
@@ -136,7 +136,7 @@ pub struct OperationResponse {
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[schemars(rename = "Plan")]
-pub struct DryRunResult {
+pub(crate) struct DryRunResult {
     /// The planned operations and steps, as text.
     pub text: String,
     /// Whether an operation would be refused.
@@ -147,7 +147,7 @@ pub struct DryRunResult {
 ///
 /// # Errors
 /// When the release does not exist, or the caller may not read it.
-pub async fn offers(
+pub(crate) async fn offers(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
@@ -188,7 +188,7 @@ pub async fn offers(
 /// # Errors
 /// When the operation does not exist, its values are invalid, its Job is already running (start) or not running (stop), or the
 /// caller may not create Jobs.
-pub async fn order(
+pub(crate) async fn order(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(whose): PathParameters<OperationPath>,

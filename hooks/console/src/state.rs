@@ -51,7 +51,7 @@ pub(crate) struct GlobalState {
 
 /// A permit for one open watch, log or terminal stream. Dropping it releases the permit.
 #[derive(Debug)]
-pub struct StreamPermit {
+pub(crate) struct StreamPermit {
     _place: OwnedSemaphorePermit,
     count: Gauge,
 }
@@ -120,7 +120,7 @@ impl SharedState {
 
     /// The built-in charts and the offerings.
     #[must_use]
-    pub fn catalogue(&self) -> &Catalogue {
+    pub(crate) fn catalogue(&self) -> &Catalogue {
         &self.0.common.catalogue
     }
 
@@ -132,7 +132,7 @@ impl SharedState {
 
     /// The server's own Prometheus metrics.
     #[must_use]
-    pub fn measures(&self) -> &ServerMetrics {
+    pub(crate) fn measures(&self) -> &ServerMetrics {
         &self.0.common.measures
     }
 
@@ -144,7 +144,7 @@ impl SharedState {
 
     /// The header in which a reverse proxy forwards the caller's token, if one is configured.
     #[must_use]
-    pub fn forwarded_token(&self) -> Option<&HeaderName> {
+    pub(crate) fn forwarded_token(&self) -> Option<&HeaderName> {
         self.0.common.forwarded_token.as_ref()
     }
 
@@ -152,7 +152,7 @@ impl SharedState {
     ///
     /// # Errors
     /// When the limit of open streams is reached.
-    pub fn watcher(&self) -> Result<StreamPermit> {
+    pub(crate) fn watcher(&self) -> Result<StreamPermit> {
         let place = self.0.common.watchers.clone().try_acquire_owned().map_err(|_| {
             let detail = "too many open watch, log and terminal streams; try again later, or raise `console.limits.watchers`";
             ProblemDetails::new(StatusCode::SERVICE_UNAVAILABLE, detail)

@@ -33,10 +33,10 @@ pub use sample::exercise_sampled;
 pub use seed::seed;
 
 /// The environment variable that names the one case to run.
-pub const ONLY: &str = "MIDSHIPS_CASE";
+pub(crate) const ONLY: &str = "MIDSHIPS_CASE";
 
 /// The environment variable that turns sampling off, so that every case runs.
-pub const EVERY: &str = "MIDSHIPS_EVERY_CASE";
+pub(crate) const EVERY: &str = "MIDSHIPS_EVERY_CASE";
 
 /// By default, the harness samples its test cases: it runs one in this many similar cases, and one
 /// in this many interleavings of two runners.

@@ -16,17 +16,17 @@ use crate::takeover::LeaseHolderWatcher;
 use crate::world::{CommandPermit, Interrupted, LeasePriority, LeaseRecord, RunnerIo, StoreFault};
 
 /// How long the lease is valid after a renewal.
-pub const DURATION_MILLISECONDS: u64 = 15_000;
+pub(crate) const DURATION_MILLISECONDS: u64 = 15_000;
 
 /// The timeout of a single command. Every `RunnerIo` must enforce it.
-pub const COMMAND_TIMEOUT_MILLISECONDS: u64 = 4_000;
+pub(crate) const COMMAND_TIMEOUT_MILLISECONDS: u64 = 4_000;
 
 /// How long to retry reading the lease while the API server does not respond.
 const SILENCE_MILLISECONDS: u64 = 120_000;
 
 /// How long to wait for a holder that keeps renewing the lease. Such a holder is working and will
 /// finish. The Job's own deadline usually ends the wait earlier.
-pub const PATIENCE_MILLISECONDS: u64 = 7_200_000;
+pub(crate) const PATIENCE_MILLISECONDS: u64 = 7_200_000;
 
 /// The poll interval while waiting for the lease.
 const LOOK_MILLISECONDS: u64 = 1_000;

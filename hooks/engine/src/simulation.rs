@@ -477,7 +477,7 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
     /// Records, for each batch of queries, which stale responses would differ from the current
     /// ones.
     #[must_use]
-    pub fn comparing(mut self) -> Self {
+    pub(crate) fn comparing(mut self) -> Self {
         locked(&self.ground).remember();
         self.compares = true;
         self

@@ -15,7 +15,7 @@ use crate::set_values::ValueSyntax;
 /// Install, generate, validate, package and publish Helm charts for middleware.
 #[derive(Debug, Parser)]
 #[command(name = "midships", version, max_term_width = 100)]
-pub struct Arguments {
+pub(crate) struct Arguments {
     /// The subcommand of `midships`.
     #[command(subcommand)]
     pub command: Command,
@@ -23,7 +23,7 @@ pub struct Arguments {
 
 /// The subcommand of `midships`.
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub(crate) enum Command {
     /// Install a chart: publish or load the hook image, then run Helm
     Install(InstallOptions),
     /// Preview a change of a release, then make it with Helm
@@ -68,7 +68,7 @@ Exit codes: 0 installed or nothing to change, 1 refused or failed, 2 usage error
     clippy::struct_excessive_bools,
     reason = "independent command-line flags"
 )]
-pub struct InstallOptions {
+pub(crate) struct InstallOptions {
     /// Helm release name
     pub release: String,
     /// Built-in chart, such as redis, redis-sentinel, redis-cluster, rabbitmq or rocketmq
@@ -145,7 +145,7 @@ chart has the values, 130 interrupted"
     clippy::struct_excessive_bools,
     reason = "independent command-line flags"
 )]
-pub struct UpgradeOptions {
+pub(crate) struct UpgradeOptions {
     /// Helm release name
     pub release: String,
     /// Values file, as in Helm (repeatable)
@@ -213,7 +213,7 @@ const POST_RENDERER: &str = "Post-renderer";
 
 /// The options that select a cluster and a namespace.
 #[derive(Clone, Debug, Args)]
-pub struct ClusterOptions {
+pub(crate) struct ClusterOptions {
     /// Release namespace [default: from the kubeconfig context]
     #[arg(short, long, env = "HELM_NAMESPACE", value_name = "NAME")]
     pub namespace: Option<String>,
@@ -232,7 +232,7 @@ pub struct ClusterOptions {
 
 /// Helm's flags that set values.
 #[derive(Clone, Debug, Default, Args)]
-pub struct SetFlags {
+pub(crate) struct SetFlags {
     /// Set a value after the files, as in Helm (repeatable)
     #[arg(long, value_name = "KEY=VALUE")]
     pub set: Vec<String>,
@@ -252,7 +252,7 @@ pub struct SetFlags {
 
 impl SetFlags {
     /// Each flag with its arguments and their syntax, in the order in which Helm applies them.
-    pub fn in_order(&self) -> [(&'static str, &[String], ValueSyntax); 5] {
+    pub(crate) fn in_order(&self) -> [(&'static str, &[String], ValueSyntax); 5] {
         [
             ("--set-json", &self.set_json, ValueSyntax::Json),
             ("--set", &self.set, ValueSyntax::Typed),
@@ -266,7 +266,7 @@ impl SetFlags {
 /// Options of `midships completions`.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: source <(midships completions bash)")]
-pub struct CompletionsOptions {
+pub(crate) struct CompletionsOptions {
     /// Shell to generate the script for
     pub shell: clap_complete::Shell,
 }
@@ -276,7 +276,7 @@ pub struct CompletionsOptions {
 #[command(after_help = "Examples:
   midships generate --chart redis --out generated")]
 #[command(group = ArgGroup::new("adapted").arg("portal").requires("out"))]
-pub struct GenerateOptions {
+pub(crate) struct GenerateOptions {
     /// Write nothing; list out-of-date files and exit with code 1 if there are any
     #[arg(long)]
     pub check: bool,
@@ -296,7 +296,7 @@ pub struct GenerateOptions {
 
 /// Options that adapt charts to a portal's form renderer.
 #[derive(Debug, Args)]
-pub struct PortalOptions {
+pub(crate) struct PortalOptions {
     /// Put the form that this portal can draw into each chart
     #[arg(long, value_enum, ignore_case = true, help_heading = PORTAL)]
     portal: Option<PortalName>,
@@ -321,7 +321,7 @@ enum PortalName {
 
 impl PortalOptions {
     /// The selected form, if a portal is named.
-    pub fn form(&self) -> Option<PortalForm> {
+    pub(crate) fn form(&self) -> Option<PortalForm> {
         let mut form = PortalForm::new(match self.portal? {
             PortalName::OpenShift => InstallPortal::OpenShift,
             PortalName::KubeSphere => InstallPortal::KubeSphere,
@@ -334,7 +334,7 @@ impl PortalOptions {
     }
 
     /// Formats these options as command-line arguments, each preceded by a space.
-    pub fn arguments(&self) -> String {
+    pub(crate) fn arguments(&self) -> String {
         let name = self.portal.and_then(|portal| portal.to_possible_value());
         name.map(|name| {
             format!(
@@ -354,7 +354,7 @@ impl PortalOptions {
 
 Examples:
   midships form redis")]
-pub struct FormOptions {
+pub(crate) struct FormOptions {
     /// Built-in chart to open; omit it to choose in the browser
     #[arg(value_name = "CHART", group = "target")]
     pub name: Option<String>,
@@ -376,7 +376,7 @@ pub struct FormOptions {
   midships offering team-cache.yaml --previous published/team-cache.yaml --values orders.yaml
 
 Exit codes: 0 success, 1 invalid offering file, drift found by --check or an upgrade that --previous finds refused, 2 a file could not be read or written")]
-pub struct OfferingOptions {
+pub(crate) struct OfferingOptions {
     /// Offering file; its icon must be in the same directory
     pub file: PathBuf,
     /// Output directory for charts/NAME and schemas/NAME.*
@@ -415,7 +415,7 @@ pub struct OfferingOptions {
 /// The options that select the chart or the offering that the values belong to.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
-pub struct TargetOptions {
+pub(crate) struct TargetOptions {
     /// Built-in chart to validate against
     #[arg(long, value_name = "NAME")]
     pub chart: Option<String>,
@@ -426,7 +426,7 @@ pub struct TargetOptions {
 
 /// The options that select the charts to package.
 #[derive(Debug, Args)]
-pub struct ChartSelection {
+pub(crate) struct ChartSelection {
     /// Include this chart (repeatable) [default: all charts, unless --offering is set]
     #[arg(long = "chart", value_name = "NAME")]
     pub names: Vec<String>,
@@ -450,7 +450,7 @@ fn web_address(text: &str) -> Result<String, DocsUrlError> {
 
 /// The output format of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Format {
+pub(crate) enum Format {
     /// Text for people
     Text,
     /// One JSON document
@@ -464,7 +464,7 @@ pub enum Format {
   midships check --chart redis-cluster --set shards.count=4 -o json
 
 Exit codes: 0 valid, 1 invalid values, 2 the check could not run")]
-pub struct CheckOptions {
+pub(crate) struct CheckOptions {
     /// Values files, merged in order as Helm does; `-` reads standard input
     #[arg(required_unless_present_any = ["values_flags", "set", "set_string", "set_json", "set_file", "set_literal"])]
     pub values: Vec<PathBuf>,
@@ -511,7 +511,7 @@ pub struct CheckOptions {
 #[command(after_help = "Examples:
   midships change current.yaml values.yaml --chart redis
   midships change current.yaml --chart redis-cluster --set shards.count=4")]
-pub struct ChangeOptions {
+pub(crate) struct ChangeOptions {
     /// Current values, such as the output of `helm get values`; `-` reads standard input
     pub old: PathBuf,
     /// New values [default: the current values, with the --set flags applied]
@@ -540,7 +540,7 @@ Files        redis.conf or valkey.conf with their includes, sentinel.conf, Rabbi
 Examples:\n  midships import old-values.yaml --release cache\n\n\
 Values go to standard output and the report to standard error.\n\
 Exit codes: 0 imported, 1 imported without some unsupported keys, 2 nothing was imported")]
-pub struct ImportOptions {
+pub(crate) struct ImportOptions {
     /// Values files (merged in order), manifests, RabbitMQ definitions or redis.conf; `-` reads standard input
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
@@ -571,7 +571,7 @@ fn source_parser() -> impl TypedValueParser<Value = SourceFormat> {
 
 /// The options that set the timestamp in archives, so that they are reproducible.
 #[derive(Debug, Args)]
-pub struct TimestampOptions {
+pub(crate) struct TimestampOptions {
     /// Unix timestamp recorded in archives, images and index entries
     #[arg(
         long = "source-date-epoch",
@@ -588,7 +588,7 @@ pub struct TimestampOptions {
 #[command(after_help = "Examples:
   midships package --out site
   midships package --out site --portal kubesphere --hook-image-ref registry.example.org/midships/hook:TAG")]
-pub struct PackageOptions {
+pub(crate) struct PackageOptions {
     /// Output directory, created if needed
     #[arg(long, value_name = "DIRECTORY")]
     pub out: PathBuf,
@@ -643,7 +643,7 @@ fn own_image(field: &'static str, text: &str) -> Result<MidshipsImage, &'static 
     clippy::struct_excessive_bools,
     reason = "independent command-line flags"
 )]
-pub struct PublishOptions {
+pub(crate) struct PublishOptions {
     /// Destination: `oci://HOST[:PORT][/PATH]`; each chart goes to PATH/CHART:VERSION
     pub destination: String,
     /// Which charts.
@@ -694,7 +694,7 @@ pub struct PublishOptions {
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   midships post-render --policy policy.yaml -n shop")]
-pub struct PostRenderOptions {
+pub(crate) struct PostRenderOptions {
     /// Policy file with rewrites and deny rules
     #[arg(long, env = "MIDSHIPS_POLICY", value_name = "FILE")]
     pub policy: PathBuf,
@@ -711,7 +711,7 @@ pub struct PostRenderOptions {
 
 /// A midships program for which a container image can be built.
 #[derive(Clone, Copy, Debug, ValueEnum)]
-pub enum Program {
+pub(crate) enum Program {
     /// midships-hook, which the charts' Jobs run
     Hook,
     /// midships-console, the web console
@@ -722,7 +722,7 @@ pub enum Program {
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   midships image --binary midships-hook --out hook.tar")]
-pub struct ImageOptions {
+pub(crate) struct ImageOptions {
     /// Statically linked binary to put in the image
     #[arg(long, value_name = "FILE")]
     pub binary: PathBuf,
@@ -752,7 +752,7 @@ pub struct ImageOptions {
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   midships index site --url https://charts.example.org/stable")]
-pub struct IndexOptions {
+pub(crate) struct IndexOptions {
     /// Directory of chart archives (*.tgz), which may be one directory down; existing entries in its index.yaml are kept
     pub directory: PathBuf,
     /// URL at which the directory is served: `https://HOST[:PORT][/PATH]`

@@ -5,7 +5,7 @@ use std::io::{self, Read};
 use std::path::Path;
 
 /// The default input limit in MiB. Helm cannot store a release anywhere near this size.
-pub const LIMIT_MIB: u64 = 64;
+pub(crate) const LIMIT_MIB: u64 = 64;
 
 const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
@@ -13,7 +13,7 @@ const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 ///
 /// # Errors
 /// When reading fails; [`io::ErrorKind::FileTooLarge`] beyond the limit.
-pub fn read(path: &Path, limit_mib: u64) -> io::Result<Vec<u8>> {
+pub(crate) fn read(path: &Path, limit_mib: u64) -> io::Result<Vec<u8>> {
     let mut source: Box<dyn Read> = if path == Path::new("-") {
         Box::new(io::stdin())
     } else {
@@ -32,7 +32,7 @@ pub fn read(path: &Path, limit_mib: u64) -> io::Result<Vec<u8>> {
 }
 
 /// The heading that `helm get values` prints without `-o yaml`, if the input starts with it.
-pub fn helm_heading(bytes: &[u8]) -> Option<&'static str> {
+pub(crate) fn helm_heading(bytes: &[u8]) -> Option<&'static str> {
     let text = bytes.strip_prefix(BYTE_ORDER_MARK).unwrap_or(bytes);
     let first = text.split(|&byte| byte == b'\n').next()?.trim_ascii_end();
     let mut headings = ["USER-SUPPLIED VALUES:", "COMPUTED VALUES:"].into_iter();
@@ -40,7 +40,7 @@ pub fn helm_heading(bytes: &[u8]) -> Option<&'static str> {
 }
 
 /// Comments out the heading that `helm get values` prints, which keeps line numbers intact.
-pub fn without_helm_heading(mut bytes: Vec<u8>) -> Vec<u8> {
+pub(crate) fn without_helm_heading(mut bytes: Vec<u8>) -> Vec<u8> {
     if helm_heading(&bytes).is_some() {
         let text = bytes.strip_prefix(BYTE_ORDER_MARK).unwrap_or(&bytes);
         let start = bytes.len() - text.len();

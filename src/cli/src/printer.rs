@@ -4,14 +4,14 @@ use std::fmt::Display;
 use std::io::{self, Write};
 
 /// A command's data stream and message stream.
-pub struct Printer<'a> {
+pub(crate) struct Printer<'a> {
     data: &'a mut dyn Write,
     notes: &'a mut dyn Write,
 }
 
 impl<'a> Printer<'a> {
     /// Creates a printer that writes results to `data` and messages to `notes`.
-    pub fn new(data: &'a mut dyn Write, notes: &'a mut dyn Write) -> Self {
+    pub(crate) fn new(data: &'a mut dyn Write, notes: &'a mut dyn Write) -> Self {
         Self { data, notes }
     }
 
@@ -19,7 +19,7 @@ impl<'a> Printer<'a> {
     ///
     /// # Errors
     /// When the output is closed or full.
-    pub fn data(&mut self, line: impl Display) -> io::Result<()> {
+    pub(crate) fn data(&mut self, line: impl Display) -> io::Result<()> {
         writeln!(self.data, "{line}")
     }
 
@@ -27,13 +27,13 @@ impl<'a> Printer<'a> {
     ///
     /// # Errors
     /// When the output is closed or full.
-    pub fn bytes(&mut self, bytes: &[u8]) -> io::Result<()> {
+    pub(crate) fn bytes(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.data.write_all(bytes)?;
         self.data.flush()
     }
 
     /// Writes a message for the user. A write error is ignored, because the exit code still reports the outcome.
-    pub fn note(&mut self, line: impl Display) {
+    pub(crate) fn note(&mut self, line: impl Display) {
         let _closed = writeln!(self.notes, "{line}");
     }
 }

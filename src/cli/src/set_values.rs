@@ -8,7 +8,7 @@ const MAX_DEPTH: usize = 30;
 
 /// How the text after `=` is read.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum ValueSyntax {
+pub(crate) enum ValueSyntax {
     /// `--set`: booleans, null and integers have their types.
     Typed,
     /// `--set-string`: every value is a string.
@@ -29,7 +29,7 @@ enum PathSegment {
 
 /// One `KEY=VALUE` pair from `--set` or one of its variants.
 #[derive(Debug)]
-pub struct SetFlagAssignment {
+pub(crate) struct SetFlagAssignment {
     path: Vec<PathSegment>,
     /// For `--set-file`, the name of the file.
     pub value: Value,
@@ -39,7 +39,7 @@ pub struct SetFlagAssignment {
 ///
 /// # Errors
 /// When the argument is malformed. The message gives the fix, and does not quote values, which may be secret.
-pub fn parse(mut text: &str, syntax: ValueSyntax) -> Result<Vec<SetFlagAssignment>, String> {
+pub(crate) fn parse(mut text: &str, syntax: ValueSyntax) -> Result<Vec<SetFlagAssignment>, String> {
     let mut settings = Vec::new();
     if syntax == ValueSyntax::Json && text.trim_start().starts_with('{') {
         let object: Map<String, Value> =
@@ -155,12 +155,12 @@ fn scalar(text: String, syntax: ValueSyntax) -> Value {
 
 impl SetFlagAssignment {
     /// The dotted path up to the first list index.
-    pub fn field(&self) -> String {
+    pub(crate) fn field(&self) -> String {
         self.keys().collect::<Vec<_>>().join(".")
     }
 
     /// Whether the path has a list index.
-    pub fn has_index(&self) -> bool {
+    pub(crate) fn has_index(&self) -> bool {
         self.keys().count() < self.path.len()
     }
 
@@ -173,7 +173,7 @@ impl SetFlagAssignment {
 }
 
 /// Builds a values document that applies the settings when it is merged over `files`. A list index changes one item of the list in `files`.
-pub fn layer(settings: &[SetFlagAssignment], files: &Value) -> Value {
+pub(crate) fn layer(settings: &[SetFlagAssignment], files: &Value) -> Value {
     let mut layer = json!({});
     for setting in settings {
         let (mut place, mut below) = (&mut layer, files);

@@ -196,7 +196,7 @@ fn loads_the_image_once(laptop: &Laptop) {
         .next()
         .unwrap()
         .trim_matches('\'');
-    let flags = "-n shop --kube-context kind-lab --set version=8.8 --timeout 15m";
+    let flags = "-n shop --kube-context kind-lab --timeout 15m --set version=8.8";
     let helm = format!("helm install cache {charts}/redis {flags}\n");
     assert_eq!(
         laptop.read("changes"),

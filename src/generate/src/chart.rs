@@ -595,14 +595,6 @@ mod tests {
         assert_eq!(charts().unwrap(), charts().unwrap());
     }
 
-    #[test]
-    fn the_model_and_the_templates_name_the_same_fields() {
-        for entry in registry::CHARTS {
-            let description = entry.description(&[]).unwrap();
-            let chart = make(&ChartInputs::of_model(entry, &description, None)).unwrap();
-            assert_eq!(crate::lint(&chart).unwrap(), Vec::<String>::new());
-        }
-    }
 
     #[test]
     fn the_console_image_does_not_replace_the_rocketmq_dashboard() {

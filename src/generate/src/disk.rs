@@ -13,7 +13,7 @@ use snafu::{OptionExt, ResultExt, Snafu, ensure};
 use crate::chart::{self, outputs_for, outputs_of};
 use crate::portal::PortalForm;
 use crate::registry;
-use inventory::{GeneratedFileList, SHARED, digest, is_offering_template, owner_of};
+use inventory::{GeneratedFileList, SHARED, digest, owner_of};
 use tree::OutputDirectory;
 
 /// Why the files of a checkout could not be compared or written.
@@ -77,25 +77,6 @@ impl fmt::Display for FileDifference {
     }
 }
 
-/// Compares `charts/` and `schemas/` below a root with the model, for one chart or for all.
-///
-/// # Errors
-/// When the files cannot be generated or read, or when no chart has that name.
-pub fn check(root: &Path, chart: Option<&str>) -> Result<Vec<FileDifference>, DiskError> {
-    Ok(OutputPlan::for_charts(root, chart)?.differences())
-}
-
-/// Compares `charts/NAME` and `schemas/NAME.*` below `root` with the `wanted` files.
-///
-/// # Errors
-/// When the files cannot be read.
-pub fn check_files(
-    root: &Path,
-    chart: &str,
-    wanted: &BTreeMap<String, Vec<u8>>,
-) -> Result<Vec<FileDifference>, DiskError> {
-    Ok(OutputPlan::for_files(root, chart, wanted.clone())?.differences())
-}
 
 /// Writes `charts/NAME` and `schemas/NAME.*` below a root, and removes stale generated files. Returns what differed.
 ///
@@ -111,16 +92,6 @@ pub fn write_files(
     Ok(plan.differences())
 }
 
-/// Writes `charts/` and `schemas/` below a root, for one chart or for all, and removes stale generated files.
-/// Returns what differed.
-///
-/// # Errors
-/// As [`check`] and [`write_files`].
-pub fn write(root: &Path, chart: Option<&str>) -> Result<Vec<FileDifference>, DiskError> {
-    let plan = OutputPlan::for_charts(root, chart)?;
-    plan.apply()?;
-    Ok(plan.differences())
-}
 
 /// The changes that bring an output directory up to date. All paths are relative to that directory.
 #[derive(Debug)]
@@ -144,18 +115,11 @@ pub struct OutputPlan {
 }
 
 impl OutputPlan {
-    /// Plans the output of one built-in chart, or of all.
+
+    /// Plans the output of one built-in chart, or of all, optionally with a portal's form.
     ///
     /// # Errors
     /// When the files cannot be generated or read, or the chart is unknown.
-    pub fn for_charts(root: &Path, chart: Option<&str>) -> Result<Self, DiskError> {
-        Self::for_portal(root, chart, None)
-    }
-
-    /// Like [`Self::for_charts`], but each chart carries a portal's form.
-    ///
-    /// # Errors
-    /// As [`Self::for_charts`].
     pub fn for_portal(
         root: &Path,
         chart: Option<&str>,
@@ -334,22 +298,15 @@ impl OutputPlan {
     /// The files that an earlier run wrote for `owner`, which is a chart name or [`SHARED`].
     fn previous_output(&self, owner: &str) -> Result<GeneratedFileList, DiskError> {
         let marker = offering_marker(owner);
-        let recorded = recorded(&self.tree, owner)?;
-        let was_offering = recorded.as_ref().map_or_else(
-            || self.tree.exists(&marker),
-            |inventory| inventory.files.contains_key(&marker),
-        );
-        let mut inventory = match recorded {
-            // Claim no existing files if an offering would replace a built-in chart of the same
-            // name, or the reverse. Overwriting them then counts as a conflict.
-            _ if was_offering != self.wanted.contains_key(&marker) => {
-                return Ok(GeneratedFileList::default());
-            }
-            Some(inventory) if owner == SHARED => return Ok(inventory),
-            Some(inventory) => inventory,
-            None if was_offering => return self.unrecorded_offering(owner),
-            None => GeneratedFileList::first_release(owner),
-        };
+        let mut inventory = recorded(&self.tree, owner)?.unwrap_or_default();
+        // Claim no existing files if an offering would replace a built-in chart of the same
+        // name, or the reverse. Overwriting them then counts as a conflict.
+        if inventory.files.contains_key(&marker) != self.wanted.contains_key(&marker) {
+            return Ok(GeneratedFileList::default());
+        }
+        if owner == SHARED {
+            return Ok(inventory);
+        }
         let mut intact = BTreeSet::new();
         for path in inventory.files.keys() {
             if self.is_intact(&inventory, path)? {
@@ -364,29 +321,6 @@ impl OutputPlan {
         Ok(inventory)
     }
 
-    /// Reconstructs the list of an offering's generated files. The first midships release did not
-    /// record that list.
-    fn unrecorded_offering(&self, owner: &str) -> Result<GeneratedFileList, DiskError> {
-        let templates = format!("charts/{owner}/templates");
-        let mut inventory = GeneratedFileList::default();
-        for path in self
-            .tree
-            .files(&templates)?
-            .iter()
-            .chain(self.wanted.keys())
-        {
-            let template = path
-                .strip_prefix(&templates)
-                .map(|rest| rest.trim_start_matches('/'));
-            if !self.tree.is_symlink(path)
-                && let Some(content) = self.tree.read(path)?
-                && template.is_none_or(|template| is_offering_template(owner, template, &content))
-            {
-                inventory.files.insert(path.clone(), digest(&content));
-            }
-        }
-        Ok(inventory)
-    }
 }
 
 fn recorded(tree: &OutputDirectory, owner: &str) -> Result<Option<GeneratedFileList>, DiskError> {

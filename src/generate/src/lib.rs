@@ -77,9 +77,9 @@ mod yaml;
 
 pub use change::{ChangeError, ChangePreview, UpgradeChanges, UpgradeSide, change, shown};
 pub use chart::{Error, charts, charts_with, outputs, portal_charts, published_charts};
-pub use disk::{DiskError, FileDifference, OutputPlan, check, check_files, write, write_files};
+pub use disk::{DiskError, FileDifference, OutputPlan, write_files};
 pub use docs_url::{DocsUrl, DocsUrlError};
-pub use lint::{LintError, lint};
+pub use lint::LintError;
 pub use midships_model::change::{ChangeEffect, FieldChange};
 pub use midships_model::model::ChartModel;
 pub use midships_model::risk::{RiskKind, UpgradeRisk};

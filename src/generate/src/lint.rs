@@ -33,16 +33,6 @@ pub enum LintError {
     },
 }
 
-/// Returns one message for each mismatch between a chart's templates and its model: values that a
-/// template reads but the model lacks, and fields that nothing reads.
-///
-/// # Errors
-/// If no built-in chart has that name, or the model or a template cannot be read.
-pub fn lint(chart: &Chart) -> Result<Vec<String>, LintError> {
-    let entry = registry::named(&chart.name).context(NoChartSnafu { name: &chart.name })?;
-    let description = entry.description(&[]).context(ModelSnafu)?;
-    between(entry, chart, &description)
-}
 
 /// Returns the mismatches between a chart's templates and the fields in `description`.
 ///
@@ -128,7 +118,8 @@ mod tests {
             version: "0".to_owned(),
             files,
         };
-        let wrong = lint(&chart).unwrap();
+        let entry = crate::registry::named(&chart.name).unwrap();
+        let wrong = between(entry, &chart, &entry.description(&[]).unwrap()).unwrap();
         let first = "brokers.clientRouteRefreshSeconds is unused; read it in a template or add it to read_by_the_hook";
         assert!(wrong.iter().any(|line| line == first), "{wrong:#?}");
         assert!(

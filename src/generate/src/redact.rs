@@ -281,6 +281,11 @@ pub fn mask_findings(findings: &mut [Finding], text: &str) {
             // What Helm reads from the secret, or its length, would reveal it too.
             "a secret that is not valid here".clone_into(&mut finding.found);
         }
+        if !all.is_empty() && finding.found.starts_with(['{', '[']) {
+            // The finding points at a key, and quotes all that is below it.
+            let is_list = finding.found.starts_with('[');
+            (if is_list { "a list" } else { "a mapping" }).clone_into(&mut finding.found);
+        }
         if !quoted.is_empty() {
             finding.suggestion = None;
         }

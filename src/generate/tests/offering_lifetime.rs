@@ -499,7 +499,7 @@ fn a_comparison_sees_the_default_size_and_the_base_chart() {
 /// What messages suggest too, but a platform decides: capacity, placement, security and optional features.
 const DECISIONS: &str = "accessControl backup.continuous backup.drill backup.enabled brokers.image brokers.replication \
     brokers.storage.size connectionSecret controllers.enabled logFiles nameLabel nameServers outside persistence.storage.size replicas \
-    server.resources serviceAccount shards.announceHostnames shards.count shards.replicasPerShard takeover.enabled tls topics \
+    server.image server.resources serviceAccount shards.announceHostnames shards.count shards.replicasPerShard takeover.enabled tls topics \
     topology.vhosts tuning version zones";
 
 fn sources(directory: &Path, found: &mut Vec<PathBuf>) {

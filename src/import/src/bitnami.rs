@@ -229,7 +229,7 @@ impl<'a> ImportedRelease<'a> {
     /// Describes a release of a Bitnami chart, and sets the server `version` in the generated
     /// values. If the input states no version, the fallback is `assumed`, which callers pass when
     /// the keys reveal an old chart, or else the last version that the chart shipped.
-    pub fn new(
+    pub(crate) fn new(
         draft: &mut ValuesDraft,
         context: &'a ImportContext<'a>,
         chart: &'static str,
@@ -280,7 +280,7 @@ impl<'a> ImportedRelease<'a> {
 
     /// Like `new`, for a chart that is not Bitnami's. `assumed` is the major and minor server
     /// version to use if the image tag states none.
-    pub fn other(
+    pub(crate) fn other(
         draft: &mut ValuesDraft,
         context: &'a ImportContext<'a>,
         chart: &'static str,
@@ -344,7 +344,7 @@ impl<'a> ImportedRelease<'a> {
     }
 
     /// Maps the section of the input values that describes the server pods.
-    pub fn workload(&self, draft: &mut ValuesDraft, section: &InputKey) {
+    pub(crate) fn workload(&self, draft: &mut ValuesDraft, section: &InputKey) {
         let default = match self.chart {
             _ if !self.has_presets => "none",
             "rabbitmq" => "micro",
@@ -357,7 +357,7 @@ impl<'a> ImportedRelease<'a> {
 
     /// Points `authentication.secretName` at the user's existing Secret, or else at a copy of the
     /// Secret that Bitnami's chart created.
-    pub fn password(
+    pub(crate) fn password(
         &self,
         draft: &mut ValuesDraft,
         password: &InputKey,
@@ -390,7 +390,7 @@ impl<'a> ImportedRelease<'a> {
 
     /// Maps the top-level keys that all Bitnami charts have. Call it after applying the mapping
     /// tables of the specific chart.
-    pub fn common(&self, draft: &mut ValuesDraft) {
+    pub(crate) fn common(&self, draft: &mut ValuesDraft) {
         self.network_policy(draft, &self.context.root().child("networkPolicy"));
         apply(draft, self.context.root(), ROOT, "");
         let is_external = draft.assignments.iter().any(|one| {

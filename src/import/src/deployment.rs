@@ -33,13 +33,13 @@ pub(crate) struct SourceDeployment {
 }
 
 impl SourceDeployment {
-    pub fn is_disabled(&self) -> bool {
+    pub(crate) fn is_disabled(&self) -> bool {
         self.root.at("enabled install deploy").boolean() == Some(false)
     }
 
     /// Entries for the import report that ask the user to confirm what was guessed about the input,
     /// such as its chart.
-    pub fn confirmation_steps(&self) -> Vec<String> {
+    pub(crate) fn confirmation_steps(&self) -> Vec<String> {
         let name = self.source.name();
         let other = self.source.bitnami_chart().filter(|_| self.is_ambiguous);
         let source = other.map(|other| {
@@ -111,7 +111,7 @@ fn kubectl(namespace: &str) -> String {
 }
 
 impl<'a> ImportContext<'a> {
-    pub fn new(
+    pub(crate) fn new(
         deployment: &'a SourceDeployment,
         objects: &'a [InputKey],
         options: &'a Options,
@@ -163,12 +163,12 @@ impl<'a> ImportContext<'a> {
         Ok(context)
     }
 
-    pub fn root(&self) -> &'a InputKey {
+    pub(crate) fn root(&self) -> &'a InputKey {
         &self.deployment.root
     }
 
     /// The name of the source's release or resource, if known.
-    pub fn name(&self) -> Option<&'a str> {
+    pub(crate) fn name(&self) -> Option<&'a str> {
         let release = self
             .options
             .release
@@ -179,12 +179,12 @@ impl<'a> ImportContext<'a> {
 
     /// Whether an object may be in the imported deployment's namespace: the namespaces are equal,
     /// or one of them is not stated.
-    pub fn is_near(&self, object: &InputKey) -> bool {
+    pub(crate) fn is_near(&self, object: &InputKey) -> bool {
         may_be_same(&self.deployment.namespace, &namespace_of(object))
     }
 
     /// The objects of a kind that can be in the deployment's namespace.
-    pub fn all(&self, kind: &str) -> Vec<InputKey> {
+    pub(crate) fn all(&self, kind: &str) -> Vec<InputKey> {
         self.objects
             .iter()
             .filter(|object| object.child("kind").is(kind) && self.is_near(object))
@@ -194,7 +194,7 @@ impl<'a> ImportContext<'a> {
 
     /// The data of the ConfigMap that an input key names. If the input lacks that ConfigMap, the
     /// key is reported as unsupported.
-    pub fn config_map(&self, name: &InputKey) -> InputKey {
+    pub(crate) fn config_map(&self, name: &InputKey) -> InputKey {
         let namespace = &self.deployment.namespace;
         let found = resolve(self.objects, "ConfigMap", &name.text(), namespace);
         if found.is_given() {
@@ -207,13 +207,13 @@ impl<'a> ImportContext<'a> {
     }
 
     /// The start of a suggested `kubectl` command, with the imported deployment's namespace.
-    pub fn kubectl(&self) -> String {
+    pub(crate) fn kubectl(&self) -> String {
         kubectl(&self.deployment.namespace)
     }
 
     /// Adds a step to the report that asks the user to copy a Secret, because uninstalling the old
     /// deployment deletes it. Returns the name of the copy.
-    pub fn copy_secret(&self, draft: &mut ValuesDraft, secret: &str) -> String {
+    pub(crate) fn copy_secret(&self, draft: &mut ValuesDraft, secret: &str) -> String {
         let copy = format!("{}-imported", secret.trim_start_matches("RELEASE-"));
         let command = self.copy_command(&self.deployment.namespace, secret, &copy);
         draft.step(format!(
@@ -224,7 +224,12 @@ impl<'a> ImportContext<'a> {
 
     /// Adds a report step that asks the user to copy a Secret from another namespace. Returns the name of the copy,
     /// which includes that namespace.
-    pub fn fetch_secret(&self, draft: &mut ValuesDraft, namespace: &str, secret: &str) -> String {
+    pub(crate) fn fetch_secret(
+        &self,
+        draft: &mut ValuesDraft,
+        namespace: &str,
+        secret: &str,
+    ) -> String {
         let copy = format!("{secret}.{namespace}");
         if is_name(&copy) {
             let command = self.copy_command(namespace, secret, &copy);
@@ -246,7 +251,7 @@ impl<'a> ImportContext<'a> {
     /// Sets `version` in the generated values. The imported server's version comes from
     /// `--source-version`, or else from `stated`, which was read from `key`, or else is `assumed`.
     /// Returns that major and minor version.
-    pub fn set_version(
+    pub(crate) fn set_version(
         &self,
         draft: &mut ValuesDraft,
         product: Product,

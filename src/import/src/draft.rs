@@ -27,16 +27,16 @@ pub(crate) struct FieldAssignment {
 
 impl FieldAssignment {
     /// The field's name in reports.
-    pub fn label(&self) -> String {
+    pub(crate) fn label(&self) -> String {
         printable(&self.field.trim_end_matches("[]").replacen('/', ".", 1))
     }
 
-    pub fn revise(&self, status: KeyImportStatus, note: &str) {
+    pub(crate) fn revise(&self, status: KeyImportStatus, note: &str) {
         self.key.revise(status, &self.label(), note);
     }
 
     /// Writes the value into `values`, and returns its path in the form that validation reports.
-    pub fn write(&self, values: &mut Value) -> String {
+    pub(crate) fn write(&self, values: &mut Value) -> String {
         let (field, entry) = self
             .field
             .split_once('/')
@@ -79,7 +79,7 @@ pub(crate) struct ValuesDraft {
 }
 
 impl ValuesDraft {
-    pub fn new(chart: &'static str, name: Option<&str>) -> Result<Self, Error> {
+    pub(crate) fn new(chart: &'static str, name: Option<&str>) -> Result<Self, Error> {
         let model = models().find(|model| model.chart == chart);
         let model = model.ok_or_else(|| ValidateError::NoChart {
             name: chart.to_owned(),
@@ -98,25 +98,31 @@ impl ValuesDraft {
     }
 
     /// Sets a field of the generated values to the equivalent of the input `key`.
-    pub fn set(&mut self, field: &str, value: impl Into<Value>, key: &InputKey) {
+    pub(crate) fn set(&mut self, field: &str, value: impl Into<Value>, key: &InputKey) {
         self.push(field, value.into(), key, "", false);
     }
 
     /// Sets a field to a value that is not exactly equivalent to the input `key`. `note` explains
     /// the difference in the report. With an empty note, this is the same as `set`.
-    pub fn change(&mut self, field: &str, value: impl Into<Value>, key: &InputKey, note: &str) {
+    pub(crate) fn change(
+        &mut self,
+        field: &str,
+        value: impl Into<Value>,
+        key: &InputKey,
+        note: &str,
+    ) {
         self.push(field, value.into(), key, note, false);
     }
 
     /// Sets a field to a value that comes from no input key. `note` gives the reason, and is empty
     /// if the value is a default of the imported chart or operator.
-    pub fn assume(&mut self, field: &str, value: impl Into<Value>, note: &str) {
+    pub(crate) fn assume(&mut self, field: &str, value: impl Into<Value>, note: &str) {
         self.push(field, value.into(), &InputKey::default(), note, false);
     }
 
     /// Assigns a value that can only be applied at cutover, when the new release replaces the old
     /// deployment.
-    pub fn defer(&mut self, field: &str, value: impl Into<Value>, key: &InputKey) {
+    pub(crate) fn defer(&mut self, field: &str, value: impl Into<Value>, key: &InputKey) {
         self.push(
             field,
             value.into(),
@@ -149,7 +155,7 @@ impl ValuesDraft {
     /// Copies the value of an input key to a field, and converts scalars to the field's type.
     /// Collections are copied entry by entry, so that validation can remove one bad entry and keep
     /// the others.
-    pub fn copy(&mut self, field: &str, key: &InputKey) {
+    pub(crate) fn copy(&mut self, field: &str, key: &InputKey) {
         let text = key.text();
         match (self.default_of(field), key.value()) {
             (Value::Object(_), Value::Object(_)) => {
@@ -185,25 +191,25 @@ impl ValuesDraft {
     }
 
     /// The chart's default, or null if it has no such field.
-    pub fn default_of(&self, field: &str) -> &Value {
+    pub(crate) fn default_of(&self, field: &str) -> &Value {
         at(self.description.defaults(), field).unwrap_or(&Value::Null)
     }
 
-    pub fn assigned(&self, field: &str) -> Option<&FieldAssignment> {
+    pub(crate) fn assigned(&self, field: &str) -> Option<&FieldAssignment> {
         self.assignments
             .iter()
             .rfind(|assignment| assignment.field == field)
     }
 
     /// The assigned value, or else the chart's default.
-    pub fn get(&self, field: &str) -> &Value {
+    pub(crate) fn get(&self, field: &str) -> &Value {
         self.assigned(field)
             .map_or_else(|| self.default_of(field), |assignment| &assignment.value)
     }
 
     /// Replaces a field's value, and marks the input key that the value came from as changed in the
     /// import report.
-    pub fn adjust(&mut self, field: &str, value: impl Into<Value>, note: &str) {
+    pub(crate) fn adjust(&mut self, field: &str, value: impl Into<Value>, note: &str) {
         match self
             .assignments
             .iter_mut()
@@ -220,7 +226,7 @@ impl ValuesDraft {
 
     /// Reports a setting that cannot be imported, whether the input sets it in `key` or it is a
     /// default of the imported chart or operator.
-    pub fn report_lost(&mut self, key: &InputKey, path: &str, note: &str) {
+    pub(crate) fn report_lost(&mut self, key: &InputKey, path: &str, note: &str) {
         let path = format!("{path} (default)");
         key.unsupported(note);
         if !key.is_given() && self.lost.iter().all(|entry| entry.key != path) {
@@ -235,7 +241,7 @@ impl ValuesDraft {
     }
 
     /// Adds an entry to the report's next steps, unless it is already there.
-    pub fn step(&mut self, text: impl Into<String>) {
+    pub(crate) fn step(&mut self, text: impl Into<String>) {
         let text = text.into();
         if !self.steps.contains(&text) {
             self.steps.push(text);
@@ -244,7 +250,7 @@ impl ValuesDraft {
 
     /// The effective assignments and their indexes: the last one for each field, and list items
     /// without duplicates.
-    pub fn visible(&self) -> Vec<(usize, &FieldAssignment)> {
+    pub(crate) fn visible(&self) -> Vec<(usize, &FieldAssignment)> {
         let mut seen = HashSet::new();
         let mut visible: Vec<_> = self.assignments.iter().enumerate().rev().collect();
         visible.retain(|(_, one)| {
@@ -280,7 +286,7 @@ impl ValuesDraft {
     }
 
     /// Renders the values file. Deferred assignments follow as a commented block.
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         let mut text = format!(
             "# chart: {}\n{}",
             self.chart,
@@ -293,7 +299,7 @@ impl ValuesDraft {
         text
     }
 
-    pub fn defaults(&self) -> Vec<AssumedValueEntry> {
+    pub(crate) fn defaults(&self) -> Vec<AssumedValueEntry> {
         let visible = self.visible().into_iter().map(|(_, one)| one);
         visible
             .filter(|one| !one.key.is_given() && !one.is_deferred)
@@ -306,7 +312,7 @@ impl ValuesDraft {
             .collect()
     }
 
-    pub fn next_steps(&self) -> Vec<String> {
+    pub(crate) fn next_steps(&self) -> Vec<String> {
         let family = self.chart.split('-').next().unwrap_or_default();
         let mut steps = self.steps.clone();
         // Drop the steps that ask the user to create a Secret if no value refers to it anymore.

@@ -30,13 +30,13 @@ struct InputKeyNode {
 pub(crate) struct InputKey(Rc<InputKeyNode>);
 
 impl InputKey {
-    pub fn document(file: &str, value: Value) -> Self {
+    pub(crate) fn document(file: &str, value: Value) -> Self {
         Self::new(Some(file.into()), String::new(), value)
     }
 
     /// Creates a key for a default value of the imported chart or operator. The input does not
     /// contain it, and the report does not list it.
-    pub fn implied(value: impl Into<Value>) -> Self {
+    pub(crate) fn implied(value: impl Into<Value>) -> Self {
         Self::new(None, String::new(), value.into())
     }
 
@@ -85,12 +85,12 @@ impl InputKey {
     }
 
     /// Wraps this key in a mapping, as `{name: self}`.
-    pub fn nested(&self, name: &str) -> Self {
+    pub(crate) fn nested(&self, name: &str) -> Self {
         self.regrouped(vec![(name.to_owned(), self.clone())])
     }
 
     /// Merges a later layer over this one, as Helm merges values files.
-    pub fn merged(&self, later: &Self) -> Self {
+    pub(crate) fn merged(&self, later: &Self) -> Self {
         if !later.is_given() {
             return self.clone();
         }
@@ -110,7 +110,7 @@ impl InputKey {
 
     /// Adds a child key for one directive in this key's configuration text. The import report then
     /// lists the directives instead of the whole text.
-    pub fn part(&self, name: &str, value: impl Into<Value>) -> Self {
+    pub(crate) fn part(&self, name: &str, value: impl Into<Value>) -> Self {
         let earlier = self
             .0
             .children
@@ -132,7 +132,7 @@ impl InputKey {
 
     /// Adds a child key that holds `value`, the parsed form of this key's text, and returns that
     /// child.
-    pub fn parsed(&self, value: Value) -> Self {
+    pub(crate) fn parsed(&self, value: Value) -> Self {
         self.attach("", self.0.path.clone(), value)
     }
 
@@ -146,7 +146,7 @@ impl InputKey {
         key
     }
 
-    pub fn child(&self, name: &str) -> Self {
+    pub(crate) fn child(&self, name: &str) -> Self {
         let children = self.0.children.borrow();
         children
             .iter()
@@ -157,7 +157,7 @@ impl InputKey {
 
     /// Looks up a dotted path. Given several paths separated by spaces, returns the first that has
     /// a value, or else the first that is present.
-    pub fn at(&self, paths: &str) -> Self {
+    pub(crate) fn at(&self, paths: &str) -> Self {
         let keys = paths.split(' ').map(|path| {
             path.split('.')
                 .fold(self.clone(), |key, name| key.child(name))
@@ -167,7 +167,7 @@ impl InputKey {
     }
 
     /// This key, or the imported chart's or operator's default if the input does not set the key.
-    pub fn or(&self, default: impl Into<Value>) -> Self {
+    pub(crate) fn or(&self, default: impl Into<Value>) -> Self {
         if self.is_given() || !self.value().is_null() {
             self.clone()
         } else {
@@ -175,11 +175,11 @@ impl InputKey {
         }
     }
 
-    pub fn children(&self) -> Vec<(String, Self)> {
+    pub(crate) fn children(&self) -> Vec<(String, Self)> {
         self.0.children.borrow().clone()
     }
 
-    pub fn fields(&self) -> Vec<(String, Self)> {
+    pub(crate) fn fields(&self) -> Vec<(String, Self)> {
         if self.value().is_object() {
             self.children()
         } else {
@@ -187,7 +187,7 @@ impl InputKey {
         }
     }
 
-    pub fn items(&self) -> Vec<Self> {
+    pub(crate) fn items(&self) -> Vec<Self> {
         self.children()
             .into_iter()
             .filter(|_| self.value().is_array())
@@ -195,20 +195,20 @@ impl InputKey {
             .collect()
     }
 
-    pub fn file(&self) -> &str {
+    pub(crate) fn file(&self) -> &str {
         self.0.file.as_deref().unwrap_or_default()
     }
 
-    pub fn path(&self) -> &str {
+    pub(crate) fn path(&self) -> &str {
         &self.0.path
     }
 
-    pub fn value(&self) -> &Value {
+    pub(crate) fn value(&self) -> &Value {
         &self.0.value
     }
 
     /// A scalar as trimmed text. Empty for any other value.
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         match self.value() {
             Value::String(text) => text.trim().to_owned(),
             scalar @ (Value::Bool(_) | Value::Number(_)) => scalar.to_string(),
@@ -216,11 +216,11 @@ impl InputKey {
         }
     }
 
-    pub fn is(&self, text: &str) -> bool {
+    pub(crate) fn is(&self, text: &str) -> bool {
         self.text() == text
     }
 
-    pub fn boolean(&self) -> Option<bool> {
+    pub(crate) fn boolean(&self) -> Option<bool> {
         match self.text().to_ascii_lowercase().as_str() {
             "true" | "yes" => Some(true),
             "false" | "no" => Some(false),
@@ -229,7 +229,7 @@ impl InputKey {
     }
 
     /// Reads a Boolean. Any other value is reported as unsupported, and gives `default`.
-    pub fn switch(&self, default: bool) -> bool {
+    pub(crate) fn switch(&self, default: bool) -> bool {
         self.boolean().unwrap_or_else(|| {
             self.unsupported("expected true or false");
             default
@@ -237,7 +237,7 @@ impl InputKey {
     }
 
     /// Reads a Boolean as a Helm template's `if` does, where even the string `"false"` is true.
-    pub fn condition(&self, default: bool) -> bool {
+    pub(crate) fn condition(&self, default: bool) -> bool {
         let is_quoted = self.value().is_string() && self.boolean() == Some(false);
         if is_quoted {
             self.changed("read as true, like every non-empty string in a Helm template");
@@ -246,18 +246,18 @@ impl InputKey {
     }
 
     /// Reads a count. Any other value is reported as unsupported.
-    pub fn count(&self, default: u16) -> u32 {
+    pub(crate) fn count(&self, default: u16) -> u32 {
         u32::from(self.text().parse().unwrap_or_else(|_| {
             self.unsupported("expected a whole number up to 65535");
             default
         }))
     }
 
-    pub fn is_given(&self) -> bool {
+    pub(crate) fn is_given(&self) -> bool {
         self.0.file.is_some()
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         match self.value() {
             Value::Object(_) => self
                 .0
@@ -272,19 +272,19 @@ impl InputKey {
     }
 
     /// Whether the key has a value for which no import status has been recorded yet.
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         self.leaves()
             .iter()
             .any(|leaf| !leaf.is_empty() && leaf.0.verdict.borrow().is_none())
     }
 
     /// Whether both handles refer to the same key of the input.
-    pub fn is_same(&self, other: &Self) -> bool {
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
         Rc::ptr_eq(&self.0, &other.0)
     }
 
     /// The leaf keys below this key that have been marked as unsupported, each with the reason.
-    pub fn losses(&self) -> Vec<(Self, String)> {
+    pub(crate) fn losses(&self) -> Vec<(Self, String)> {
         let lost = |leaf: Self| {
             let verdict = leaf.0.verdict.borrow().clone()?;
             (verdict.status == KeyImportStatus::Unsupported).then_some((leaf, verdict.note))
@@ -292,7 +292,7 @@ impl InputKey {
         self.leaves().into_iter().filter_map(lost).collect()
     }
 
-    pub fn leaves(&self) -> Vec<Self> {
+    pub(crate) fn leaves(&self) -> Vec<Self> {
         let children = self.0.children.borrow();
         if children.is_empty() {
             return vec![self.clone()];
@@ -302,7 +302,7 @@ impl InputKey {
 
     /// Records the import status, target field and note for each leaf below this key. Leaves that
     /// already have a status keep it. An empty value is never marked unsupported.
-    pub fn mark(&self, status: KeyImportStatus, field: &str, note: &str) {
+    pub(crate) fn mark(&self, status: KeyImportStatus, field: &str, note: &str) {
         for leaf in self.leaves() {
             if status != KeyImportStatus::Unsupported || !leaf.is_empty() {
                 leaf.0
@@ -317,25 +317,25 @@ impl InputKey {
         }
     }
 
-    pub fn mapped(&self, field: &str) {
+    pub(crate) fn mapped(&self, field: &str) {
         self.mark(KeyImportStatus::Mapped, field, "");
     }
 
-    pub fn changed(&self, note: &str) {
+    pub(crate) fn changed(&self, note: &str) {
         self.mark(KeyImportStatus::Changed, "", note);
     }
 
-    pub fn not_needed(&self, note: &str) {
+    pub(crate) fn not_needed(&self, note: &str) {
         self.mark(KeyImportStatus::NotNeeded, "", note);
     }
 
-    pub fn unsupported(&self, note: &str) {
+    pub(crate) fn unsupported(&self, note: &str) {
         self.mark(KeyImportStatus::Unsupported, "", note);
     }
 
     /// Corrects the key's entry in the import report after the value that it was mapped to was
     /// adjusted or removed.
-    pub fn revise(&self, status: KeyImportStatus, field: &str, note: &str) {
+    pub(crate) fn revise(&self, status: KeyImportStatus, field: &str, note: &str) {
         for leaf in self.leaves() {
             if let Some(verdict) = leaf.0.verdict.borrow_mut().as_mut()
                 && matches!(
@@ -375,7 +375,7 @@ impl InputKey {
 
     /// The report entries, one per leaf. A list or list item whose leaves have the same status,
     /// field and note is collapsed into one.
-    pub fn entries(&self) -> Vec<KeyReportEntry> {
+    pub(crate) fn entries(&self) -> Vec<KeyReportEntry> {
         let children = self.children();
         if !self.path().is_empty()
             && (children.is_empty() || self.value().is_array() || self.path().ends_with(']'))

@@ -96,7 +96,7 @@ pub(crate) struct IntendedAuthentication {
 }
 
 impl IntendedAuthentication {
-    pub fn of(draft: &ValuesDraft) -> Self {
+    pub(crate) fn of(draft: &ValuesDraft) -> Self {
         Self {
             has_secret: draft.get(SOURCE) == "Secret",
             has_access_control: draft.get("accessControl.enforced") == true,
@@ -106,7 +106,7 @@ impl IntendedAuthentication {
     /// Makes the validated values require a password if the imported deployment was protected, and
     /// adds report steps about the credentials that clients need. Fails if validation removed the
     /// imported ACL.
-    pub fn keep(&self, draft: &mut ValuesDraft) -> Result<(), Error> {
+    pub(crate) fn keep(&self, draft: &mut ValuesDraft) -> Result<(), Error> {
         ensure!(
             !self.has_access_control || draft.get("accessControl.enforced") == true,
             IncompleteSnafu {

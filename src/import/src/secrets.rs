@@ -92,7 +92,7 @@ fn mentions_credential(text: &str) -> bool {
 pub(crate) struct InputPasswords(BTreeSet<String>);
 
 impl InputPasswords {
-    pub fn of(documents: &[InputKey]) -> Self {
+    pub(crate) fn of(documents: &[InputKey]) -> Self {
         let mut found = BTreeSet::new();
         let mut pending = documents.to_vec();
         while let Some(parent) = pending.pop() {
@@ -113,7 +113,7 @@ impl InputPasswords {
         Self(found)
     }
 
-    pub fn may_be_in(&self, field: &str, value: &Value) -> bool {
+    pub(crate) fn may_be_in(&self, field: &str, value: &Value) -> bool {
         let name = field.split_once('/').map_or("", |(_, name)| name);
         self.scan(name, value, is_one_of(field, FREE_FORM))
     }

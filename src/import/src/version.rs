@@ -80,7 +80,7 @@ pub(crate) enum Product {
 
 impl Product {
     /// The product that a chart or image name mentions.
-    pub fn of(name: &str) -> Self {
+    pub(crate) fn of(name: &str) -> Self {
         match name {
             _ if name.contains("rabbit") => Self::Rabbitmq,
             _ if name.contains("valkey") => Self::Valkey,
@@ -90,7 +90,7 @@ impl Product {
 
     /// The minor versions of the product that the midships charts support, oldest first, each with
     /// its `version` value.
-    pub fn offered(self) -> Vec<(Series, &'static str)> {
+    pub(crate) fn offered(self) -> Vec<(Series, &'static str)> {
         use midships_model::{rabbitmq, redis};
         let mut offered: Vec<_> = if self == Self::Rabbitmq {
             let names = rabbitmq::version::Version::ALL
@@ -112,7 +112,7 @@ impl Product {
 
     /// The major and minor part of a version, unless the product has no such major version. A bare
     /// major version means its newest minor version.
-    pub fn series(self, version: &[u32]) -> Option<Series> {
+    pub(crate) fn series(self, version: &[u32]) -> Option<Series> {
         let offered = self.offered();
         let oldest = if self == Self::Valkey { 7 } else { 3 };
         let major = *version.first()?;

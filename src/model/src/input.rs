@@ -129,9 +129,3 @@ pub fn stored_values(data: &BTreeMap<String, String>) -> Value {
     let values = document.and_then(|mut document| document.get_mut("values").map(Value::take));
     values.unwrap_or_default()
 }
-
-/// Looks up a string in a ConfigMap's values by JSON pointer. This works even if the other values are from an incompatible version.
-#[must_use]
-pub fn text_value(data: &BTreeMap<String, String>, pointer: &str) -> Option<String> {
-    Some(stored_values(data).pointer(pointer)?.as_str()?.to_owned())
-}

@@ -7,8 +7,9 @@
 use serde_json::{Value, json};
 
 /// The full paths of the fields and groups that an operator may need for a recovery.
-const PLACES: [&str; 29] = [
+const PLACES: [&str; 32] = [
     "allowDataLossOnStop",
+    "allowUnsafeStreams",
     "backup.beforeUpgrade",
     "backup.timeoutMinutes",
     "brokers.allowRestart",
@@ -21,6 +22,7 @@ const PLACES: [&str; 29] = [
     "brokers.newGroupsFrom",
     "brokers.orderedTopics",
     "checkReplacements",
+    "clientsHaveAccess",
     "cookie.allowRotation",
     "featureFlags",
     "hook.deadlineSeconds",
@@ -33,6 +35,7 @@ const PLACES: [&str; 29] = [
     "replication",
     "restore",
     "scaleIn",
+    "shards.allowSearchIndexes",
     "shards.discardLostSlots",
     "stopped",
     "takeover.sourceWrites",

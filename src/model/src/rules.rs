@@ -9,12 +9,12 @@ pub(crate) mod evaluate;
 mod examples;
 pub(crate) mod expression;
 pub(crate) mod manifest;
-pub mod pods;
+pub(crate) mod pods;
 pub(crate) mod prelude;
 pub(crate) mod schedule;
 pub(crate) mod select;
 pub(crate) mod servers;
-pub mod shared;
+pub(crate) mod shared;
 pub(crate) mod spec;
 #[cfg(test)]
 pub(crate) mod tests;

@@ -8,7 +8,7 @@ use tar::{Builder, EntryType, Header};
 use crate::Timestamp;
 
 /// An archive entry. Its UID and GID are 0, and it has no user or group name.
-pub struct Entry<'a> {
+pub(crate) struct Entry<'a> {
     /// Relative, slash-separated path.
     pub path: &'a str,
     /// The file type and data.
@@ -16,7 +16,7 @@ pub struct Entry<'a> {
 }
 
 /// The file type of an entry, which determines its mode, and its data.
-pub enum EntryContent<'a> {
+pub(crate) enum EntryContent<'a> {
     /// A directory, mode 0755.
     Directory,
     /// A regular file, mode 0644.
@@ -29,7 +29,7 @@ pub enum EntryContent<'a> {
 ///
 /// # Errors
 /// When a path does not fit into a tar header: it exceeds 255 bytes, or its file name exceeds 100.
-pub fn tar(entries: &[Entry<'_>], modified: Timestamp) -> io::Result<Vec<u8>> {
+pub(crate) fn tar(entries: &[Entry<'_>], modified: Timestamp) -> io::Result<Vec<u8>> {
     let mut archive = Builder::new(Vec::new());
     for entry in entries {
         let (kind, mode, bytes) = match entry.content {
@@ -55,7 +55,7 @@ pub fn tar(entries: &[Entry<'_>], modified: Timestamp) -> io::Result<Vec<u8>> {
 ///
 /// # Errors
 /// Never in practice: the `Result` comes from the encoder, which writes to memory.
-pub fn gzip(bytes: &[u8]) -> io::Result<Vec<u8>> {
+pub(crate) fn gzip(bytes: &[u8]) -> io::Result<Vec<u8>> {
     gzip_at(bytes, Compression::best())
 }
 

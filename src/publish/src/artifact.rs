@@ -50,7 +50,7 @@ impl Blob {
 }
 
 /// Computes the OCI digest of the bytes: `sha256:` and the hash in hexadecimal.
-pub fn digest(bytes: &[u8]) -> String {
+pub(crate) fn digest(bytes: &[u8]) -> String {
     use std::fmt::Write;
 
     let mut text = "sha256:".to_owned();

@@ -166,7 +166,7 @@ impl ConnectionSettings {
 
     /// Whether requests use HTTPS or plain HTTP.
     #[must_use]
-    pub fn protocol(&self) -> Protocol {
+    pub(crate) fn protocol(&self) -> Protocol {
         self.protocol
     }
 

@@ -129,7 +129,7 @@ impl Architecture {
     /// # Errors
     /// When the bytes are not a 64-bit little-endian ELF executable, the architecture is
     /// unsupported, or the binary is linked dynamically.
-    pub fn of_static_program(binary: &[u8]) -> Result<Self, Error> {
+    pub(crate) fn of_static_program(binary: &[u8]) -> Result<Self, Error> {
         fn number<const WIDTH: usize>(bytes: &[u8], at: usize) -> Option<[u8; WIDTH]> {
             bytes.get(at..)?.first_chunk().copied()
         }

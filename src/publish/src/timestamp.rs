@@ -56,13 +56,13 @@ impl Timestamp {
 
     /// Seconds since 1970-01-01T00:00:00Z.
     #[must_use]
-    pub fn seconds(self) -> u64 {
+    pub(crate) fn seconds(self) -> u64 {
         self.0
     }
 
     /// Formats the time as RFC 3339 in UTC, as `org.opencontainers.image.created` requires.
     #[must_use]
-    pub fn rfc3339(self) -> String {
+    pub(crate) fn rfc3339(self) -> String {
         // The addition cannot overflow: `MAXIMUM_SECONDS` is in the year 2242.
         (jiff::Timestamp::UNIX_EPOCH + Duration::from_secs(self.0)).to_string()
     }

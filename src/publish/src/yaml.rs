@@ -4,10 +4,10 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 /// A YAML syntax or deserialization error.
-pub type Error = serde_yaml::Error;
+pub(crate) type Error = serde_yaml::Error;
 
 /// Describes an error without the library's advice for Rust developers.
-pub fn describe(error: &Error) -> String {
+pub(crate) fn describe(error: &Error) -> String {
     error
         .without_snippet()
         .render_with_formatter(&serde_yaml::UserMessageFormatter)
@@ -17,13 +17,13 @@ pub fn describe(error: &Error) -> String {
 ///
 /// # Errors
 /// When the text is not YAML or does not have the expected form.
-pub fn from_str<T: DeserializeOwned>(text: &str) -> Result<T, Error> {
+pub(crate) fn from_str<T: DeserializeOwned>(text: &str) -> Result<T, Error> {
     serde_yaml::from_str(text)
 }
 
 /// Serializes one document. All string values are quoted, so that a YAML 1.1 parser cannot mistake
 /// a version for a number.
-pub fn to_string(value: &Value) -> String {
+pub(crate) fn to_string(value: &Value) -> String {
     let mut text = String::new();
     write(&mut text, value, 0);
     text

@@ -19,7 +19,7 @@ pub(crate) struct Decoder<'a> {
 }
 
 impl Decoder<'_> {
-    pub fn run(self, input: &mut CopyingCursor, sink: Sink) -> Result<()> {
+    pub(crate) fn run(self, input: &mut CopyingCursor, sink: Sink) -> Result<()> {
         let earliest_expiry = match self.kind {
             24 | 25 => i64::from_le_bytes(input.array()?),
             _ => 1,

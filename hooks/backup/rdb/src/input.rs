@@ -22,11 +22,11 @@ pub(crate) struct BufferedInput<'a> {
 }
 
 impl<'a> BufferedInput<'a> {
-    pub fn new(source: &'a mut dyn Read) -> Self {
+    pub(crate) fn new(source: &'a mut dyn Read) -> Self {
         Self::with_capacity(source, BUFFER)
     }
 
-    pub fn with_capacity(source: &'a mut dyn Read, capacity: usize) -> Self {
+    pub(crate) fn with_capacity(source: &'a mut dyn Read, capacity: usize) -> Self {
         Self {
             source,
             buffer: vec![0; capacity].into(),
@@ -38,12 +38,12 @@ impl<'a> BufferedInput<'a> {
         }
     }
 
-    pub fn offset(&self) -> u64 {
+    pub(crate) fn offset(&self) -> u64 {
         self.passed + self.position as u64
     }
 
     /// The checksum of all consumed bytes.
-    pub fn checksum(&self) -> u64 {
+    pub(crate) fn checksum(&self) -> u64 {
         let mut checksum = self.checksum;
         checksum.update(&self.buffer[..self.position]);
         checksum.finalize()
@@ -62,7 +62,7 @@ impl<'a> BufferedInput<'a> {
     }
 
     /// Consumes everything except the last `count` bytes.
-    pub fn skip_to_last(&mut self, count: usize) -> Result<()> {
+    pub(crate) fn skip_to_last(&mut self, count: usize) -> Result<()> {
         loop {
             self.position = self.position.max(self.end.saturating_sub(count));
             if !self.refill()? {
@@ -72,13 +72,16 @@ impl<'a> BufferedInput<'a> {
     }
 
     /// The next bytes, without consuming them: at least `count`, unless the source ends.
-    pub fn peek(&mut self, count: usize) -> Result<&[u8]> {
+    pub(crate) fn peek(&mut self, count: usize) -> Result<&[u8]> {
         while self.end - self.position < count && self.refill()? {}
         Ok(&self.buffer[self.position..self.end])
     }
 
     /// A cursor that also writes the bytes that it consumes to `copy`.
-    pub fn cursor<'c>(&'c mut self, copy: Option<&'c mut dyn Write>) -> CopyingCursor<'c, 'a> {
+    pub(crate) fn cursor<'c>(
+        &'c mut self,
+        copy: Option<&'c mut dyn Write>,
+    ) -> CopyingCursor<'c, 'a> {
         CopyingCursor {
             copied: self.position,
             input: self,
@@ -101,18 +104,18 @@ pub(crate) struct CopyingCursor<'c, 'a> {
 }
 
 impl CopyingCursor<'_, '_> {
-    pub fn offset(&self) -> u64 {
+    pub(crate) fn offset(&self) -> u64 {
         self.input.offset()
     }
 
-    pub fn invalid(&self, what: &'static str) -> Error {
+    pub(crate) fn invalid(&self, what: &'static str) -> Error {
         Error::Invalid {
             offset: self.input.offset(),
             what,
         }
     }
 
-    pub fn unsupported(&self, what: String) -> Error {
+    pub(crate) fn unsupported(&self, what: String) -> Error {
         Error::Unsupported {
             offset: self.input.offset(),
             what,
@@ -120,7 +123,7 @@ impl CopyingCursor<'_, '_> {
     }
 
     /// Copies the bytes consumed since the last call.
-    pub fn flush(&mut self) -> Result<()> {
+    pub(crate) fn flush(&mut self) -> Result<()> {
         if let Some(copy) = &mut self.copy {
             copy.write_all(&self.input.buffer[self.copied..self.input.position])?;
         }
@@ -141,7 +144,7 @@ impl CopyingCursor<'_, '_> {
     }
 
     #[inline]
-    pub fn array<const N: usize>(&mut self) -> Result<[u8; N]> {
+    pub(crate) fn array<const N: usize>(&mut self) -> Result<[u8; N]> {
         loop {
             let input = &mut *self.input;
             if let Some(bytes) = input.buffer[input.position..input.end].first_chunk() {
@@ -153,7 +156,7 @@ impl CopyingCursor<'_, '_> {
     }
 
     #[inline]
-    pub fn byte(&mut self) -> Result<u8> {
+    pub(crate) fn byte(&mut self) -> Result<u8> {
         self.array().map(u8::from_le_bytes)
     }
 
@@ -174,16 +177,16 @@ impl CopyingCursor<'_, '_> {
         }
     }
 
-    pub fn skip(&mut self, count: u64) -> Result<()> {
+    pub(crate) fn skip(&mut self, count: u64) -> Result<()> {
         self.consume(count, |_| ())
     }
 
-    pub fn length(&mut self) -> Result<u64> {
+    pub(crate) fn length(&mut self) -> Result<u64> {
         let first = self.byte()?;
         self.length_from(first)
     }
 
-    pub fn skip_lengths(&mut self, count: u8) -> Result<()> {
+    pub(crate) fn skip_lengths(&mut self, count: u8) -> Result<()> {
         (0..count).try_for_each(|_| self.length().map(drop))
     }
 
@@ -197,7 +200,7 @@ impl CopyingCursor<'_, '_> {
         })
     }
 
-    pub fn encoding(&mut self) -> Result<StringEncoding> {
+    pub(crate) fn encoding(&mut self) -> Result<StringEncoding> {
         Ok(match self.byte()? {
             0xc0 => StringEncoding::Integer(i8::from_le_bytes(self.array()?).into()),
             0xc1 => StringEncoding::Integer(i16::from_le_bytes(self.array()?).into()),
@@ -216,7 +219,7 @@ impl CopyingCursor<'_, '_> {
     }
 
     /// Skips a string and returns its uncompressed length, or 0 for an integer.
-    pub fn skip_string(&mut self) -> Result<u64> {
+    pub(crate) fn skip_string(&mut self) -> Result<u64> {
         match self.encoding()? {
             StringEncoding::Integer(_) => Ok(0),
             StringEncoding::Plain(length) => self.skip(length).map(|()| length),
@@ -225,7 +228,7 @@ impl CopyingCursor<'_, '_> {
     }
 
     /// Consumes the next string without a copy, if it is uncompressed, shorter than 16 KiB and wholly in the buffer.
-    pub fn buffered_string(&mut self) -> Option<&[u8]> {
+    pub(crate) fn buffered_string(&mut self) -> Option<&[u8]> {
         let input = &mut *self.input;
         let buffered = &input.buffer[input.position..input.end];
         let (header, length) = match *buffered {
@@ -239,7 +242,7 @@ impl CopyingCursor<'_, '_> {
     }
 
     /// Replaces `output` with the next string.
-    pub fn string(&mut self, output: &mut Vec<u8>) -> Result<()> {
+    pub(crate) fn string(&mut self, output: &mut Vec<u8>) -> Result<()> {
         output.clear();
         match self.encoding()? {
             StringEncoding::Integer(number) => Ok(write!(output, "{number}")?),
@@ -257,7 +260,7 @@ impl CopyingCursor<'_, '_> {
         }
     }
 
-    pub fn append(&mut self, length: u64, output: &mut Vec<u8>) -> Result<()> {
+    pub(crate) fn append(&mut self, length: u64, output: &mut Vec<u8>) -> Result<()> {
         self.bounded(length)?;
         self.consume(length, |bytes| output.extend_from_slice(bytes))
     }

@@ -32,7 +32,10 @@ pub(crate) struct PackedEntries<'t, 'c, 'a> {
 }
 
 impl<'t, 'c, 'a> PackedEntries<'t, 'c, 'a> {
-    pub fn open(input: &'t mut CopyingCursor<'c, 'a>, packing: PackedFormat) -> Result<Self> {
+    pub(crate) fn open(
+        input: &'t mut CopyingCursor<'c, 'a>,
+        packing: PackedFormat,
+    ) -> Result<Self> {
         let (mut text, mut width) = (StringReader::open(input)?, 0);
         match packing {
             PackedFormat::Plain => {}
@@ -53,7 +56,7 @@ impl<'t, 'c, 'a> PackedEntries<'t, 'c, 'a> {
         })
     }
 
-    pub fn has_more(&self) -> bool {
+    pub(crate) fn has_more(&self) -> bool {
         match self.packing {
             PackedFormat::Plain => !self.is_started,
             PackedFormat::Intset => self.text.left > 0,
@@ -62,7 +65,7 @@ impl<'t, 'c, 'a> PackedEntries<'t, 'c, 'a> {
     }
 
     /// Checks that no entry is left.
-    pub fn close(mut self) -> Result<()> {
+    pub(crate) fn close(mut self) -> Result<()> {
         if matches!(self.packing, PackedFormat::Listpack | PackedFormat::Ziplist)
             && self.text.unsigned(1)? != END
         {
@@ -91,7 +94,7 @@ impl<'t, 'c, 'a> PackedEntries<'t, 'c, 'a> {
         Ok(result)
     }
 
-    pub fn integer(&mut self) -> Result<i64> {
+    pub(crate) fn integer(&mut self) -> Result<i64> {
         self.entry(|text, entry| match entry {
             PackedEntry::Integer(number) => Ok(number),
             PackedEntry::Bytes(_) => Err(text.damaged()),
@@ -99,7 +102,7 @@ impl<'t, 'c, 'a> PackedEntries<'t, 'c, 'a> {
     }
 
     /// Passes the next entry to `sink` as one command argument, in chunks if it is long.
-    pub fn word(&mut self, sink: Sink) -> Result<()> {
+    pub(crate) fn word(&mut self, sink: Sink) -> Result<()> {
         self.entry(|text, entry| match entry {
             PackedEntry::Bytes(length) if length > CHUNK => {
                 sink(Element::Long(length))?;
@@ -111,7 +114,7 @@ impl<'t, 'c, 'a> PackedEntries<'t, 'c, 'a> {
 
     /// Reads the next entry into memory, for entries that are needed out of order or twice. An
     /// entry above `MAX_STRING` is skipped, and reported to `sink` as oversized.
-    pub fn held(&mut self, sink: Sink) -> Result<Vec<u8>> {
+    pub(crate) fn held(&mut self, sink: Sink) -> Result<Vec<u8>> {
         self.entry(|text, entry| match entry {
             PackedEntry::Bytes(length) if length > MAX_STRING as u64 => {
                 sink(Element::Oversized)?;

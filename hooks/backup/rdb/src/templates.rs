@@ -17,7 +17,7 @@ pub(crate) struct HashTemplates {
 
 impl HashTemplates {
     /// Reads and stores one template definition.
-    pub fn read(&mut self, input: &mut CopyingCursor) -> Result<()> {
+    pub(crate) fn read(&mut self, input: &mut CopyingCursor) -> Result<()> {
         let (id, mut fields) = (input.length()?, Vec::new());
         for _ in 0..input.length()? {
             let mut field = Vec::new();
@@ -36,12 +36,12 @@ impl HashTemplates {
         Ok(())
     }
 
-    pub fn get(&self, id: u64) -> Option<&[Vec<u8>]> {
+    pub(crate) fn get(&self, id: u64) -> Option<&[Vec<u8>]> {
         self.fields.get(&id).map(Vec::as_slice)
     }
 
     /// Consumes an ID, and returns the fields of that template.
-    pub fn referenced(&self, input: &mut CopyingCursor) -> Result<&[Vec<u8>]> {
+    pub(crate) fn referenced(&self, input: &mut CopyingCursor) -> Result<&[Vec<u8>]> {
         self.get(input.length()?)
             .ok_or_else(|| input.invalid(UNKNOWN))
     }

@@ -24,7 +24,7 @@ pub(crate) struct StringReader<'t, 'c, 'a> {
 }
 
 impl<'t, 'c, 'a> StringReader<'t, 'c, 'a> {
-    pub fn open(input: &'t mut CopyingCursor<'c, 'a>) -> Result<Self> {
+    pub(crate) fn open(input: &'t mut CopyingCursor<'c, 'a>) -> Result<Self> {
         let (buffer, stored, length) = match input.encoding()? {
             StringEncoding::Integer(number) => (number.to_string().into_bytes(), 0, None),
             StringEncoding::Plain(length) => (Vec::new(), length, None),
@@ -41,7 +41,7 @@ impl<'t, 'c, 'a> StringReader<'t, 'c, 'a> {
         })
     }
 
-    pub fn damaged(&self) -> Error {
+    pub(crate) fn damaged(&self) -> Error {
         self.input.invalid("damaged string or packed collection")
     }
 
@@ -87,7 +87,7 @@ impl<'t, 'c, 'a> StringReader<'t, 'c, 'a> {
     }
 
     /// Passes the next `count` bytes to `chunk`, in pieces.
-    pub fn take(
+    pub(crate) fn take(
         &mut self,
         mut count: u64,
         mut chunk: impl FnMut(&[u8]) -> Result<()>,
@@ -108,12 +108,12 @@ impl<'t, 'c, 'a> StringReader<'t, 'c, 'a> {
         Ok(())
     }
 
-    pub fn skip(&mut self, count: u64) -> Result<()> {
+    pub(crate) fn skip(&mut self, count: u64) -> Result<()> {
         self.take(count, |_| Ok(()))
     }
 
     /// A little-endian number of up to eight bytes.
-    pub fn unsigned(&mut self, width: u64) -> Result<u64> {
+    pub(crate) fn unsigned(&mut self, width: u64) -> Result<u64> {
         let (mut number, mut shift) = (0, 0);
         self.take(width, |bytes| {
             for byte in bytes {
@@ -125,23 +125,23 @@ impl<'t, 'c, 'a> StringReader<'t, 'c, 'a> {
         Ok(number)
     }
 
-    pub fn signed(&mut self, width: u64) -> Result<i64> {
+    pub(crate) fn signed(&mut self, width: u64) -> Result<i64> {
         let unused = 64 - 8 * width;
         Ok((self.unsigned(width)? << unused).cast_signed() >> unused)
     }
 
     /// Whether the file stores the string as a number. Call it before consuming any bytes.
-    pub fn is_integer(&self) -> bool {
+    pub(crate) fn is_integer(&self) -> bool {
         !self.buffer.is_empty()
     }
 
     /// Skips the rest without decompressing it.
-    pub fn abandon(self) -> Result<()> {
+    pub(crate) fn abandon(self) -> Result<()> {
         self.input.skip(self.stored)
     }
 
     /// Checks that the whole string was consumed.
-    pub fn close(&self) -> Result<()> {
+    pub(crate) fn close(&self) -> Result<()> {
         if self.left > 0 || self.stored > 0 || self.position < self.buffer.len() {
             return Err(self.damaged());
         }

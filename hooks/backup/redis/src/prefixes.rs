@@ -33,7 +33,7 @@ pub(crate) struct PrefixTotals {
 }
 
 impl PrefixTotals {
-    pub fn add(&mut self, name: &[u8], memory: u64) {
+    pub(crate) fn add(&mut self, name: &[u8], memory: u64) {
         if let Some((sum, _)) = self.sums.get_mut(name) {
             return sum.add(memory);
         }
@@ -51,7 +51,10 @@ impl PrefixTotals {
     }
 
     /// The names with the most memory, each with its sum and an upper bound for the bytes that the sum omits.
-    pub fn heaviest(self, limit: usize) -> impl Iterator<Item = (Box<[u8]>, (KeyTotals, u64))> {
+    pub(crate) fn heaviest(
+        self,
+        limit: usize,
+    ) -> impl Iterator<Item = (Box<[u8]>, (KeyTotals, u64))> {
         let mut all: Vec<_> = self.sums.into_iter().collect();
         all.sort_unstable_by(|(one, (first, _)), (other, (second, _))| {
             (second.memory_bytes, one).cmp(&(first.memory_bytes, other))

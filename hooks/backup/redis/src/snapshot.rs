@@ -34,7 +34,7 @@ impl Drop for SyncDelayGuard {
 }
 
 impl SnapshotRequest {
-    pub fn prepare(servers: &ServerEndpoints, server: &Server) -> Result<Self> {
+    pub(crate) fn prepare(servers: &ServerEndpoints, server: &Server) -> Result<Self> {
         let mut request = Self::read_only(servers, server)?;
         let SyncDelayGuard { connection, delay } = &mut request.admin;
         *delay = connection.setting(DELAY).filter(|delay| *delay > 0);
@@ -45,7 +45,7 @@ impl SnapshotRequest {
     }
 
     /// A request that changes no setting, so the server may delay its fork.
-    pub fn read_only(servers: &ServerEndpoints, server: &Server) -> Result<Self> {
+    pub(crate) fn read_only(servers: &ServerEndpoints, server: &Server) -> Result<Self> {
         let mut stream = servers.connect(server)?;
         if stream.info()?.text("run_id") != server.info.text("run_id") {
             return Err(
@@ -74,12 +74,12 @@ impl SnapshotRequest {
     }
 
     /// Whether the server has applied the replication stream up to this offset.
-    pub fn has_reached(&mut self, offset: u64) -> Result<bool> {
+    pub(crate) fn has_reached(&mut self, offset: u64) -> Result<bool> {
         Ok(self.admin.connection.info()?.value("master_repl_offset") >= Some(offset))
     }
 
     /// Sends the request, and returns when the server forks.
-    pub fn start(mut self, control: &TaskHandle) -> Result<Snapshot> {
+    pub(crate) fn start(mut self, control: &TaskHandle) -> Result<Snapshot> {
         let databases = self.admin.connection.setting("databases");
         let usage = MemoryUsage::of(&self.admin.connection.info()?);
         let mut request = Vec::new();
@@ -152,7 +152,7 @@ impl Snapshot {
     }
 
     /// Reads the next bytes of the file into a buffer that is longer than the marker. Returns 0 at the end.
-    pub fn read(&mut self, control: &TaskHandle, output: &mut [u8]) -> Result<usize> {
+    pub(crate) fn read(&mut self, control: &TaskHandle, output: &mut [u8]) -> Result<usize> {
         loop {
             match &mut self.end {
                 None => self.end = Some(self.header(control)?),

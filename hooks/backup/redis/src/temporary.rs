@@ -138,7 +138,7 @@ pub(crate) struct TemporaryServer {
 
 impl TemporaryServer {
     /// Starts a server, and waits until it responds.
-    pub fn start(
+    pub(crate) fn start(
         control: &TaskHandle,
         host: ServerLaunchMethod,
         settings: &[String],
@@ -177,13 +177,13 @@ impl TemporaryServer {
         }
     }
 
-    pub fn require_running(&self) -> Result<()> {
+    pub(crate) fn require_running(&self) -> Result<()> {
         let log = locked(&self.log);
         log.end.as_ref().map_or(Ok(()), |end| Err(log.problem(end)))
     }
 
     /// Explains a lost connection to this server, by its exit status or its last warnings.
-    pub fn explain(&self, control: &TaskHandle, problem: &Problem) -> Problem {
+    pub(crate) fn explain(&self, control: &TaskHandle, problem: &Problem) -> Problem {
         let mut has_ended = || Ok(self.require_running().is_err());
         match threads::poll(
             control,

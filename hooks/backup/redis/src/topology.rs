@@ -68,29 +68,29 @@ pub(crate) struct Shard {
 }
 
 impl Server {
-    pub fn text(&self, field: &str) -> &str {
+    pub(crate) fn text(&self, field: &str) -> &str {
         self.info.text(field).unwrap_or_default()
     }
 
-    pub fn number(&self, field: &str) -> u64 {
+    pub(crate) fn number(&self, field: &str) -> u64 {
         self.info.value(field).unwrap_or(0)
     }
 
-    pub fn is_master(&self) -> bool {
+    pub(crate) fn is_master(&self) -> bool {
         self.text("role") == "master"
     }
 
-    pub fn offset(&self) -> u64 {
+    pub(crate) fn offset(&self) -> u64 {
         self.number("master_repl_offset")
     }
 
     /// The slots of a Cluster master that has any.
-    pub fn own_slots(&self) -> Option<&Slots> {
+    pub(crate) fn own_slots(&self) -> Option<&Slots> {
         Some(&self.nodes.as_ref()?.myself.slots)
             .filter(|slots| self.is_master() && !slots.is_empty())
     }
 
-    pub fn is_migrating(&self) -> bool {
+    pub(crate) fn is_migrating(&self) -> bool {
         self.is_master()
             && self
                 .nodes
@@ -100,18 +100,18 @@ impl Server {
 
     /// Whether the server replicates from the midships process that feeds a Redis Cluster standby.
     /// The server then holds one shard, but is not in cluster mode.
-    pub fn is_fed(&self) -> bool {
+    pub(crate) fn is_fed(&self) -> bool {
         self.text("master_host").rsplit('-').next() == Some(FEEDER_SERVICE)
             && self.info.value("master_port") == Some(FEEDER_PORT)
     }
 
     /// The `min-replicas-to-write` value with which a demotion has blocked the server's writes, if any.
-    pub fn fence(&self) -> Option<u64> {
+    pub(crate) fn fence(&self) -> Option<u64> {
         self.info.value(FENCE)
     }
 
     /// The product and its version.
-    pub fn product(&self) -> (&'static str, &str) {
+    pub(crate) fn product(&self) -> (&'static str, &str) {
         match self.info.text("valkey_version") {
             Some(version) => ("valkey", version),
             None => ("redis", self.text("redis_version")),
@@ -120,7 +120,7 @@ impl Server {
 }
 
 impl Shard {
-    pub fn keys(&self) -> u64 {
+    pub(crate) fn keys(&self) -> u64 {
         key_counts(&self.head.info).values().sum()
     }
 }

@@ -18,7 +18,7 @@ pub(crate) struct MemoryUsage {
 }
 
 impl MemoryUsage {
-    pub fn of(info: &InfoFields) -> Self {
+    pub(crate) fn of(info: &InfoFields) -> Self {
         let number = |name| info.value::<u64>(name).unwrap_or(0);
         let other = [
             "used_memory_startup",
@@ -35,13 +35,13 @@ impl MemoryUsage {
         }
     }
 
-    pub fn details(self) -> [(&'static str, Option<String>); 2] {
+    pub(crate) fn details(self) -> [(&'static str, Option<String>); 2] {
         [(DATA, self.data), (LIMIT, self.limit)].map(|(key, bytes)| (key, Some(bytes.to_string())))
     }
 
     /// Reads the memory usage of a backup's file from its manifest. Returns `None` for RDB files
     /// without a manifest, and for older backups that lack these details.
-    pub fn recorded(object: &BackupFile) -> Option<Self> {
+    pub(crate) fn recorded(object: &BackupFile) -> Option<Self> {
         Some(Self {
             data: detail(object, DATA)?,
             limit: detail(object, LIMIT)?,
@@ -49,7 +49,7 @@ impl MemoryUsage {
     }
 
     /// Whether the recorded usage proves that `data` fits under `limit`. The 5% tolerance allows for a different slot distribution.
-    pub fn covers(self, data: u64, limit: u64) -> bool {
+    pub(crate) fn covers(self, data: u64, limit: u64) -> bool {
         (1..=limit).contains(&self.limit) && data <= self.data + self.data / 20
     }
 }

@@ -24,7 +24,7 @@ pub(crate) struct LocalCopy {
 }
 
 impl LocalCopy {
-    pub fn new(spool: &Arc<Spool>) -> Option<Self> {
+    pub(crate) fn new(spool: &Arc<Spool>) -> Option<Self> {
         Some(Self {
             file: spool.file()?,
             spool: spool.clone(),
@@ -46,7 +46,7 @@ impl LocalCopy {
     }
 
     /// Reads from the start, and reports progress in proportion to the object's `stored` size.
-    pub fn reader<'a>(&'a self, control: &'a TaskHandle, stored: u64) -> impl Read + 'a {
+    pub(crate) fn reader<'a>(&'a self, control: &'a TaskHandle, stored: u64) -> impl Read + 'a {
         LocalCopyReader {
             copy: self,
             control,

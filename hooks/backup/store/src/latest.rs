@@ -73,7 +73,7 @@ impl RestorePoint {
 
     /// Checks that this state, the newest of its kind, is worth restoring. The error suggests the
     /// first of `others` that is far larger.
-    pub fn check_as_latest(
+    pub(crate) fn check_as_latest(
         &self,
         location: impl Display,
         mut others: impl Iterator<Item = Self>,

@@ -12,9 +12,9 @@ use crate::Result;
 use crate::codec::damaged;
 
 /// The format that this program writes, and the newest that it reads.
-pub const FORMAT: u32 = 1;
+pub(crate) const FORMAT: u32 = 1;
 /// The manifest's name in a backup's directory.
-pub const FILE: &str = "manifest.json";
+pub(crate) const FILE: &str = "manifest.json";
 /// The trigger of any backup that was taken while a restore into the release was unfinished.
 pub const DURING_RESTORE: &str = "during-restore";
 /// The trigger of the backup that precedes an overwrite. It holds the data that was meant to be replaced, so `latest` skips it.

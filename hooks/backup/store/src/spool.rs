@@ -22,7 +22,7 @@ pub(crate) struct Spool {
 }
 
 impl Spool {
-    pub fn new(directory: PathBuf, limit: u64) -> Self {
+    pub(crate) fn new(directory: PathBuf, limit: u64) -> Self {
         Self {
             directory,
             room: limit.into(),
@@ -30,15 +30,15 @@ impl Spool {
     }
 
     /// A new file without a name.
-    pub fn file(&self) -> Option<File> {
+    pub(crate) fn file(&self) -> Option<File> {
         tempfile::tempfile_in(&self.directory).ok()
     }
 
-    pub fn release(&self, bytes: u64) {
+    pub(crate) fn release(&self, bytes: u64) {
         self.room.fetch_add(bytes, Ordering::Relaxed);
     }
 
-    pub fn reserve(&self, bytes: u64) -> bool {
+    pub(crate) fn reserve(&self, bytes: u64) -> bool {
         let disk = rustix::fs::statvfs(&self.directory);
         disk.is_ok_and(|disk| disk.f_bavail > disk.f_blocks / 100 * RESERVED_PERCENT)
             && self
@@ -63,7 +63,7 @@ pub(crate) struct SpooledParts {
 }
 
 impl SpooledParts {
-    pub fn new(spool: Option<Arc<Spool>>) -> Self {
+    pub(crate) fn new(spool: Option<Arc<Spool>>) -> Self {
         Self {
             spool,
             file: None,
@@ -73,12 +73,12 @@ impl SpooledParts {
         }
     }
 
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.parts.iter().map(|(_, length)| *length as u64).sum()
     }
 
     /// Returns `false` if the part cannot be spooled, in which case the writer has to wait for the store.
-    pub fn push(&mut self, part: &[u8]) -> bool {
+    pub(crate) fn push(&mut self, part: &[u8]) -> bool {
         let Some(spool) = &self.spool else {
             return false;
         };
@@ -99,7 +99,7 @@ impl SpooledParts {
         offset.is_some()
     }
 
-    pub fn pop(&mut self) -> io::Result<Option<Vec<u8>>> {
+    pub(crate) fn pop(&mut self) -> io::Result<Option<Vec<u8>>> {
         let Some((file, (offset, length))) = self.file.as_ref().zip(self.parts.pop_front()) else {
             return Ok(None);
         };

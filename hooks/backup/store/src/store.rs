@@ -91,7 +91,7 @@ impl Store {
 
     /// Limits the upload parts in flight, over all objects of the returned store. Each holds 5 MiB or more.
     #[must_use]
-    pub fn uploading_at_most(self, parts: usize) -> Self {
+    pub(crate) fn uploading_at_most(self, parts: usize) -> Self {
         Self {
             upload_slots: Arc::new(Semaphore::new(parts.max(1))),
             ..self

@@ -37,7 +37,7 @@ pub(crate) struct Upload {
 }
 
 impl Upload {
-    pub fn new(store: &Store, file: &str, expected_bytes: u64) -> Self {
+    pub(crate) fn new(store: &Store, file: &str, expected_bytes: u64) -> Self {
         Self {
             store: store.clone(),
             path: store.path(file),
@@ -97,7 +97,7 @@ impl Upload {
     }
 
     /// Makes the object visible, and returns its size and SHA-256.
-    pub fn complete(mut self, control: &TaskHandle) -> io::Result<(u64, String)> {
+    pub(crate) fn complete(mut self, control: &TaskHandle) -> io::Result<(u64, String)> {
         self.store
             .runtime
             .clone()

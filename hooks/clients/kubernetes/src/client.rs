@@ -25,7 +25,7 @@ use crate::{login, transport};
 pub const TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The field manager name under which the API server records the hook's writes.
-pub const FIELD_MANAGER: &str = "midships-hook";
+pub(crate) const FIELD_MANAGER: &str = "midships-hook";
 
 /// The label that names the Helm release of an object.
 pub const RELEASE_LABEL: &str = "app.kubernetes.io/instance";
@@ -64,23 +64,12 @@ impl std::fmt::Debug for Client {
 }
 
 impl Client {
-    /// A client with the token that is mounted into this pod.
-    ///
-    /// # Errors
-    /// [`Error::NoConfiguration`] outside a pod, [`Error::Unusable`] when the cluster's certificate cannot be used.
-    pub fn in_cluster(namespace: &str) -> Result<Self> {
-        let configuration = Config::incluster_env().map_err(|error| Error::NoConfiguration {
-            why: format!("in-cluster configuration: {error}"),
-        })?;
-        Self::new(configuration, Some(namespace))
-    }
-
     /// Creates a client from the user's kubeconfig: the files in `KUBECONFIG`, or else
     /// `~/.kube/config`. The namespace defaults to that of the current context.
     ///
     /// # Errors
     /// [`Error::NoConfiguration`] when no kubeconfig can be read, [`Error::Unusable`] when its content cannot be used.
-    pub async fn from_kubeconfig(namespace: Option<&str>) -> Result<Self> {
+    pub(crate) async fn from_kubeconfig(namespace: Option<&str>) -> Result<Self> {
         Self::from_selection(&ContextSelection::current(), namespace).await
     }
 

@@ -24,7 +24,7 @@ use crate::objects::{Command, DataVolume, Pod, Pvc, StatefulSet};
 use crate::resources::preconditions;
 
 /// The container variable that records which node holds each pod's HostPath data, as `pod=node` words.
-pub const DATA_NODES_VARIABLE: &str = "MIDSHIPS_DATA_NODES";
+pub(crate) const DATA_NODES_VARIABLE: &str = "MIDSHIPS_DATA_NODES";
 /// A node label that no node has. The hook's node affinity requires the label to be absent, which
 /// distinguishes that affinity from one that a user configured.
 const PIN_MARKER: &str = "midships/host-path-pin";

@@ -15,7 +15,6 @@ mod commands;
 mod credentials;
 pub mod degradation;
 pub mod diagnosis;
-pub mod dynamic;
 pub mod error;
 pub mod event;
 pub mod exec;

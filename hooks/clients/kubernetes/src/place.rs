@@ -13,7 +13,7 @@ use crate::resources::ResourceApi;
 pub const OF_HOOKS: &str = "midships/component=hook";
 /// The name suffixes of the `ConfigMap`s that hold the desired state of a release's deployed
 /// revision.
-pub const APPLIED: [&str; 3] = ["-after", "-transfer", WITHOUT_OPERATIONS];
+pub(crate) const APPLIED: [&str; 3] = ["-after", "-transfer", WITHOUT_OPERATIONS];
 /// The name suffix of the desired-state ConfigMap in a chart that runs no operations, and therefore
 /// has no operation journal.
 pub const WITHOUT_OPERATIONS: &str = "-desired";

@@ -361,7 +361,7 @@ pub(crate) fn preconditions(uid: Option<&str>, version: Option<&str>) -> Precond
 ///
 /// # Errors
 /// When the request fails, or the response is not a `T`.
-pub async fn read<T: DeserializeOwned, E: TransportError>(
+pub(crate) async fn read<T: DeserializeOwned, E: TransportError>(
     transport: &dyn Transport<E>,
     object: &str,
     request: BuiltRequest,

@@ -172,7 +172,7 @@ impl fmt::Display for DefinitionId {
 
 /// Indexes the entries of a definitions export.
 #[must_use]
-pub fn index(mut export: Value) -> Definitions {
+pub(crate) fn index(mut export: Value) -> Definitions {
     let mut definitions = Definitions::new();
     for (section, entries) in export.as_object_mut().into_iter().flatten() {
         for fields in entries.as_array_mut().into_iter().flatten() {

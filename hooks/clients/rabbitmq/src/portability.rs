@@ -65,7 +65,7 @@ pub fn default_queue_type(vhost: &Value) -> &str {
 
 /// Whether the file was exported by a server, which records its version in it.
 #[must_use]
-pub fn is_export(sections: &Value) -> bool {
+pub(crate) fn is_export(sections: &Value) -> bool {
     sections["rabbit_version"].is_string() || sections["rabbitmq_version"].is_string()
 }
 

@@ -55,7 +55,10 @@ pub(crate) async fn names(
 ///
 /// # Errors
 /// When the server does not respond, or does not return numbers.
-pub async fn counts(server: &mut Connection, slots: &Slots) -> Result<Vec<(Slot, u64)>, CallError> {
+pub(crate) async fn counts(
+    server: &mut Connection,
+    slots: &Slots,
+) -> Result<Vec<(Slot, u64)>, CallError> {
     let mut counts: Vec<(Slot, u64)> = slots.iter().map(|slot| (slot, 0)).collect();
     for batch in counts.chunks_mut(COUNTS_AT_ONCE) {
         let mut commands = Pipeline::new();

@@ -325,7 +325,7 @@ impl Connection {
     ///
     /// # Errors
     /// When not all responses arrive before the timeout, or the server rejects a command.
-    pub async fn send_all(&self, commands: &Pipeline) -> Result<Vec<Value>, CallError> {
+    pub(crate) async fn send_all(&self, commands: &Pipeline) -> Result<Vec<Value>, CallError> {
         let answers = self.send(commands).await?.into_iter();
         answers
             .map(|answer| answer.map_err(|refusal| self.refused(refusal)))

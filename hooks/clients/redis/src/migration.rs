@@ -17,7 +17,7 @@ use snafu::Snafu;
 use tokio::sync::Mutex;
 
 use crate::batches::{BatchLimit, KeyToMigrate};
-pub use crate::cluster::counts;
+pub(crate) use crate::cluster::counts;
 use crate::cluster::{names, nodes, set};
 use crate::connection::{Answer, CallError, Client, Connection, Credentials, ErrorReply, add};
 use crate::copies;

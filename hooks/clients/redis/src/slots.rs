@@ -220,7 +220,7 @@ impl Slots {
 
     /// The set as ascending ranges, with adjacent ranges merged.
     #[must_use]
-    pub fn ranges(&self) -> Vec<RangeInclusive<Slot>> {
+    pub(crate) fn ranges(&self) -> Vec<RangeInclusive<Slot>> {
         let mut ranges: Vec<RangeInclusive<Slot>> = Vec::new();
         let mut add = |first: u16, last: u16| match ranges.last_mut() {
             Some(range) if range.end().0 + 1 == first => *range = *range.start()..=Slot(last),

@@ -7,14 +7,12 @@ use serde_json::Map;
 use snafu::{OptionExt, ResultExt, ensure};
 
 use crate::connections::{ClientConnection, ConsumerConnections};
-pub use crate::decoding::{
-    DONE, DecodeError, ERROR, GOING_AWAY, NO_MESSAGE, NO_PERMISSION, NO_TOPIC, NOT_FOUND,
-    NOT_LEADER, NOT_ONLINE, UNSUPPORTED,
-};
+pub use crate::decoding::{DONE, DecodeError, ERROR, NO_PERMISSION, NO_TOPIC};
 use crate::decoding::{
     DeclinedSnafu, FieldSnafu, GoingAwaySnafu, HeaderSnafu, MessagesSnafu, NotAnAnswerSnafu,
     PropertiesSnafu, json, with_other,
 };
+pub(crate) use crate::decoding::{GOING_AWAY, NO_MESSAGE, NOT_FOUND, NOT_LEADER, NOT_ONLINE};
 use crate::election::{self, Elections};
 use crate::fastjson::{ObjectKey, Value};
 use crate::frame::Frame;

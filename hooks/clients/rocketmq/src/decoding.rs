@@ -13,21 +13,21 @@ pub const DONE: i32 = 0;
 pub const ERROR: i32 = 1;
 /// Response code: unsupported request. Brokers before 4.9.1 and name servers before 5.0.0 send no
 /// response instead.
-pub const UNSUPPORTED: i32 = 3;
+pub(crate) const UNSUPPORTED: i32 = 3;
 /// Response code: authentication is required, or permission is denied.
 pub const NO_PERMISSION: i32 = 16;
 /// Response code: no broker has the topic.
 pub const NO_TOPIC: i32 = 17;
 /// Response code: no message arrived in time.
-pub const NO_MESSAGE: i32 = 19;
+pub(crate) const NO_MESSAGE: i32 = 19;
 /// Response code: nothing found under this name.
-pub const NOT_FOUND: i32 = 22;
+pub(crate) const NOT_FOUND: i32 = 22;
 /// Response code: the group has no connected client.
-pub const NOT_ONLINE: i32 = 206;
+pub(crate) const NOT_ONLINE: i32 = 206;
 /// Response code: the controller is not the leader.
-pub const NOT_LEADER: i32 = 2007;
+pub(crate) const NOT_LEADER: i32 = 2007;
 /// Response code: the server is shutting down and did not process the request. Since 5.3.
-pub const GOING_AWAY: i32 = 1500;
+pub(crate) const GOING_AWAY: i32 = 1500;
 
 /// Why a frame cannot be decoded as a successful response.
 #[derive(Debug, Clone, Eq, PartialEq, Snafu)]

@@ -10,12 +10,12 @@ use std::fmt;
 use snafu::{Snafu, ensure};
 
 /// The maximum input size in bytes, which equals that of a frame.
-pub const LARGEST_TEXT: usize = 16 * 1024 * 1024;
+pub(crate) const LARGEST_TEXT: usize = 16 * 1024 * 1024;
 /// The maximum nesting depth of arrays and objects. Real bodies stay below ten.
-pub const DEEPEST: usize = 64;
+pub(crate) const DEEPEST: usize = 64;
 /// The maximum number of values and keys in one input, which bounds memory use. A frame full of
 /// topics holds about 1,800,000.
-pub const MOST_VALUES: usize = 2_000_000;
+pub(crate) const MOST_VALUES: usize = 2_000_000;
 
 /// A parsed value. Objects keep their entries in input order.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]

@@ -20,13 +20,11 @@ use crate::fastjson::{self, Value};
 
 /// The maximum size of a frame after its length prefix: the default of the servers'
 /// `frameMaxLength`.
-pub const LARGEST_FRAME: usize = fastjson::LARGEST_TEXT;
+pub(crate) const LARGEST_FRAME: usize = fastjson::LARGEST_TEXT;
 /// The maximum size of a header in bytes. Real headers have a few hundred.
-pub const LARGEST_HEADER: usize = 1024 * 1024;
+pub(crate) const LARGEST_HEADER: usize = 1024 * 1024;
 /// The flag bit that marks a response.
 const ANSWER: i32 = 1;
-/// The flag bit that marks a one-way request, which gets no response.
-const ONE_WAY: i32 = 2;
 /// The language names, indexed by their code in the binary header.
 const LANGUAGES: [&str; 14] = [
     "JAVA", "CPP", "DOTNET", "PYTHON", "DELPHI", "ERLANG", "RUBY", "OTHER", "HTTP", "GO", "PHP",
@@ -136,14 +134,8 @@ impl Frame {
 
     /// Whether the frame is a response.
     #[must_use]
-    pub fn is_answer(&self) -> bool {
+    pub(crate) fn is_answer(&self) -> bool {
         self.flag & ANSWER != 0
-    }
-
-    /// Whether the frame is a one-way request, which gets no response.
-    #[must_use]
-    pub fn is_one_way(&self) -> bool {
-        self.flag & ONE_WAY != 0
     }
 
     /// The bytes on the wire, with a JSON header.

@@ -227,7 +227,7 @@ impl JavaPropertiesReader<'_> {
 
 /// Encodes properties as brokers do: one `key=value` per line, without escaping.
 #[must_use]
-pub fn to_plain(properties: &BTreeMap<String, String>) -> String {
+pub(crate) fn to_plain(properties: &BTreeMap<String, String>) -> String {
     let mut text = String::new();
     for (key, value) in properties {
         text.push_str(key);
@@ -243,7 +243,7 @@ pub fn to_plain(properties: &BTreeMap<String, String>) -> String {
 ///
 /// # Errors
 /// When the text is not UTF-8, or its first line has no `=`.
-pub fn from_plain(bytes: &[u8]) -> Result<BTreeMap<String, String>, Error> {
+pub(crate) fn from_plain(bytes: &[u8]) -> Result<BTreeMap<String, String>, Error> {
     let text = std::str::from_utf8(bytes).map_err(|source| Error::NotText {
         position: source.valid_up_to(),
     })?;

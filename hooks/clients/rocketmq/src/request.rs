@@ -306,7 +306,7 @@ impl Request {
 
     /// Whether the request goes to a broker, as opposed to a name server or a controller.
     #[must_use]
-    pub fn is_for_brokers(&self) -> bool {
+    pub(crate) fn is_for_brokers(&self) -> bool {
         !matches!(
             self,
             Self::ClusterInfo

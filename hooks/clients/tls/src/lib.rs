@@ -25,7 +25,7 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
-pub use crate::validity::{Validity, expiry};
+pub use crate::validity::Validity;
 
 /// Why TLS cannot be configured, or a certificate is rejected.
 #[derive(Debug, Snafu)]

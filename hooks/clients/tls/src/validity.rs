@@ -75,11 +75,6 @@ impl Validity {
     }
 }
 
-/// The certificate's `notAfter` time, or `None` if it is malformed.
-#[must_use]
-pub fn expiry(certificate: &CertificateDer<'_>) -> Option<Timestamp> {
-    Validity::of(certificate).map(|validity| validity.end)
-}
 
 fn time(field: AnyRef<'_>) -> Option<Timestamp> {
     let since_epoch = match field.tag() {
@@ -124,10 +119,10 @@ mod tests {
                 .self_signed(&KeyPair::generate().unwrap())
                 .unwrap();
             assert_eq!(
-                expiry(certificate.der()).unwrap().to_string(),
+                Validity::of(certificate.der()).unwrap().end.to_string(),
                 format!("{year}-02-03T00:00:00Z")
             );
         }
-        assert_eq!(expiry(&CertificateDer::from(vec![48, 0])), None);
+        assert!(Validity::of(&CertificateDer::from(vec![48, 0])).is_none());
     }
 }

@@ -217,7 +217,7 @@ impl Journal {
 
     /// Sets the resource version that a successful write returned.
     #[must_use]
-    pub fn under(mut self, version: String) -> Self {
+    pub(crate) fn under(mut self, version: String) -> Self {
         self.stored.version = version;
         self
     }

@@ -7,11 +7,11 @@ pub const FORMAT: u64 = 1;
 pub const CAPACITY: usize = 512 * 1024;
 
 /// How many finished plans are kept, one line each.
-pub const FINISHED_KEPT: usize = 20;
+pub(crate) const FINISHED_KEPT: usize = 20;
 
 /// How many times a new runner may take over a plan before the journal is compacted. Compaction
 /// drops the events that only returned the plan to an earlier state.
-pub const HANDOVERS_KEPT: usize = 50;
+pub(crate) const HANDOVERS_KEPT: usize = 50;
 
 /// The maximum length of a problem text, name or reason in the journal, in bytes of JSON.
 pub(super) const TEXT_BYTES: usize = 400;
@@ -28,7 +28,7 @@ const FINISHED_BYTES: usize = 4 * TEXT_BYTES + PROBLEM_BYTES + 300;
 
 /// An upper bound on the journal's size in bytes, for any sequence of events of this plan.
 #[must_use]
-pub fn worst_case(plan_bytes: usize, steps: usize) -> usize {
+pub(crate) fn worst_case(plan_bytes: usize, steps: usize) -> usize {
     let entries = (1 + 4 * steps) * ENTRY_BYTES;
     // Each run of the plan may end with one failure, and the next begins with a `HandedOver` event.
     let runs = (HANDOVERS_KEPT + 2) * (2 * ENTRY_BYTES + TEXT_BYTES + PROBLEM_BYTES);

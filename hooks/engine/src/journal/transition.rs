@@ -7,7 +7,7 @@ use super::state::{Event, PlanState};
 ///
 /// # Errors
 /// When the event is illegal in this state.
-pub fn fold(undoable: &[bool], state: PlanState, event: &Event) -> Result<PlanState, Error> {
+pub(crate) fn fold(undoable: &[bool], state: PlanState, event: &Event) -> Result<PlanState, Error> {
     let reversible = state.reversible(undoable);
     let last = state.effective(undoable.len()).checked_sub(1);
     let before = |step| PlanState::Doing {

@@ -38,7 +38,7 @@ pub(super) struct Watchdog {
 }
 
 impl TaskState {
-    pub fn status(&self) -> String {
+    pub(crate) fn status(&self) -> String {
         let (activity, mebibytes) = (&self.activity, self.done >> 20);
         match self.done.saturating_mul(100).checked_div(self.total) {
             Some(percent) => format!(

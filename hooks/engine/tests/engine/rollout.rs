@@ -12,19 +12,19 @@ use serde::{Deserialize, Serialize};
 use crate::toy::{Answer, Command, Product, Query};
 
 /// The key that a rollout adds to the store, and that its cleanup removes.
-pub const MAINTENANCE: &str = "maintenance";
+pub(crate) const MAINTENANCE: &str = "maintenance";
 
-pub fn ground() -> SharedStateHandle<Product> {
+pub(crate) fn ground() -> SharedStateHandle<Product> {
     Arc::new(Mutex::new(SharedState::new(Product::new())))
 }
 
-pub fn journal(ground: &SharedStateHandle<Product>) -> Journal {
+pub(crate) fn journal(ground: &SharedStateHandle<Product>) -> Journal {
     Journal::verify(&locked(ground).journal).unwrap()
 }
 
 /// An operation that never finishes. Except for `Planning`, it is also its own only step.
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Serialize)]
-pub enum Rollout {
+pub(crate) enum Rollout {
     /// Waits before it has a plan.
     Planning,
     /// Waits past the point of no return, and is safe to abandon.
@@ -119,7 +119,7 @@ impl Operation for Rollout {
 }
 
 /// The pre-upgrade phase of corrected values, under an operation name. It has nothing to do.
-pub struct Correction(pub &'static str);
+pub(crate) struct Correction(pub &'static str);
 
 impl Operation for Correction {
     type Step = Rollout;

@@ -13,12 +13,12 @@ use midships_engine::step::{
 use midships_engine::world::CommandFault;
 use serde::{Deserialize, Serialize};
 
-pub const SERVERS: usize = 3;
+pub(crate) const SERVERS: usize = 3;
 const KEYS: [&str; 2] = ["first", "second"];
 const RESTART_MILLISECONDS: u64 = 3_000;
 
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
-pub enum Query {
+pub(crate) enum Query {
     Server(usize),
     Keys,
     Listener,
@@ -26,7 +26,7 @@ pub enum Query {
 }
 
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Answer {
+pub(crate) enum Answer {
     Server(Server),
     Keys(Vec<String>),
     Listener(bool),
@@ -34,7 +34,7 @@ pub enum Answer {
 }
 
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Command {
+pub(crate) enum Command {
     Push { server: usize, setting: u32 },
     Copy { key: String },
     Remove { key: String },
@@ -43,7 +43,7 @@ pub enum Command {
 }
 
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Server {
+pub(crate) struct Server {
     pub setting: u32,
     pub loaded: u32,
     pub uid: u64,
@@ -52,7 +52,7 @@ pub struct Server {
 
 /// The product: three servers, a store, a listener.
 #[derive(Clone, Debug)]
-pub struct Product {
+pub(crate) struct Product {
     pub servers: Vec<Server>,
     pub ready_at: BTreeMap<usize, Moment>,
     pub keys: Vec<String>,
@@ -66,7 +66,7 @@ pub struct Product {
 }
 
 impl Product {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let server = |uid| Server {
             setting: 1,
             loaded: 1,
@@ -176,7 +176,7 @@ impl Simulation for Product {
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, PartialEq)]
-pub enum ToyStep {
+pub(crate) enum ToyStep {
     /// Every server answers and is ready.
     ServersServing,
     /// The store has the keys.
@@ -192,7 +192,7 @@ pub enum ToyStep {
 }
 
 /// What is slow is told by a limit of its own, so that tests can run into it.
-pub const STEP_SECONDS: u64 = 30;
+pub(crate) const STEP_SECONDS: u64 = 30;
 
 type ToySeen = Responses<Query, Answer>;
 
@@ -380,7 +380,7 @@ impl Step for ToyStep {
 }
 
 /// Brings every server to a setting.
-pub struct ChangeSetting {
+pub(crate) struct ChangeSetting {
     pub name: &'static str,
     pub phase: &'static str,
     pub setting: u32,
@@ -389,7 +389,7 @@ pub struct ChangeSetting {
 }
 
 impl ChangeSetting {
-    pub fn to(setting: u32) -> Self {
+    pub(crate) fn to(setting: u32) -> Self {
         Self {
             name: "change_setting",
             phase: "after",

@@ -20,7 +20,7 @@ const IN_CLUSTER: [&str; 2] = ["release", "desired"];
 
 /// The backup subcommands.
 #[derive(Debug, Subcommand)]
-pub enum BackupCommand {
+pub(crate) enum BackupCommand {
     /// Take a backup now.
     Create(CreateArguments),
     /// List the complete backups, newest first, and the recoverable windows with their gaps.
@@ -80,7 +80,7 @@ pub enum BackupCommand {
 /// The location of the backups.
 #[derive(Args, Debug)]
 #[command(group = ArgGroup::new("origin").required(true).args(["release", "desired", "store"]))]
-pub struct StoreArguments {
+pub(crate) struct StoreArguments {
     /// Helm release with backups enabled; the command runs in a Job
     #[arg(value_name = "RELEASE")]
     pub release: Option<String>,
@@ -111,7 +111,7 @@ pub struct StoreArguments {
 
 /// The options that select the backups of another release.
 #[derive(Args, Debug)]
-pub struct SourceRelease {
+pub(crate) struct SourceRelease {
     /// Read the backups of this release, which had the same destination and may no longer exist
     #[arg(long, value_name = "NAMESPACE/FULLNAME", conflicts_with = "store", value_parser = directory)]
     pub from: Option<String>,
@@ -131,7 +131,7 @@ fn event(text: &str) -> Result<LogPosition, String> {
 
 /// The arguments of `backup history`.
 #[derive(Args, Debug)]
-pub struct HistoryArguments {
+pub(crate) struct HistoryArguments {
     #[command(flatten)]
     pub place: StoreArguments,
     #[command(flatten)]
@@ -158,7 +158,7 @@ pub struct HistoryArguments {
 
 /// The arguments of `backup keys`.
 #[derive(Args, Debug)]
-pub struct KeysArguments {
+pub(crate) struct KeysArguments {
     #[command(flatten)]
     pub selection: BackupSelection,
     /// Read this RDB file, relative to --store, instead of a backup; repeatable
@@ -195,7 +195,7 @@ fn separators(text: &str) -> Result<String, String> {
 
 /// The arguments of `backup record`.
 #[derive(Args, Debug)]
-pub struct RecordArguments {
+pub(crate) struct RecordArguments {
     #[command(flatten)]
     pub place: StoreArguments,
     #[command(flatten)]
@@ -216,7 +216,7 @@ pub struct RecordArguments {
 
 /// The arguments of `backup feed`.
 #[derive(Args, Debug)]
-pub struct FeedArguments {
+pub(crate) struct FeedArguments {
     #[command(flatten)]
     pub source: crate::input::arguments::JobInput,
     /// Port for Prometheus metrics
@@ -226,7 +226,7 @@ pub struct FeedArguments {
 
 /// The options that select one backup.
 #[derive(Args, Debug)]
-pub struct BackupSelection {
+pub(crate) struct BackupSelection {
     #[command(flatten)]
     pub place: StoreArguments,
     /// Backup ID
@@ -239,7 +239,7 @@ pub struct BackupSelection {
 
 /// The addresses of servers that no release manages.
 #[derive(Args, Debug)]
-pub struct ServerAddresses {
+pub(crate) struct ServerAddresses {
     /// The master and its replicas, or any node of a cluster
     #[arg(long, value_name = "HOST:PORT,...", value_delimiter = ',', value_parser = crate::input::arguments::address)]
     #[arg(help_heading = LOCAL, conflicts_with_all = IN_CLUSTER, required_unless_present_any = IN_CLUSTER)]
@@ -248,7 +248,7 @@ pub struct ServerAddresses {
 
 /// The arguments of `backup create`.
 #[derive(Args, Debug)]
-pub struct CreateArguments {
+pub(crate) struct CreateArguments {
     #[command(flatten)]
     pub place: StoreArguments,
     /// Run as the pre-upgrade hook
@@ -282,7 +282,7 @@ pub struct CreateArguments {
 #[derive(Args, Debug)]
 #[command(group = ArgGroup::new("moment").args(["to", "before"]))]
 #[allow(clippy::struct_excessive_bools, reason = "flags")]
-pub struct RestoreArguments {
+pub(crate) struct RestoreArguments {
     #[command(flatten)]
     pub selection: BackupSelection,
     #[command(flatten)]
@@ -325,7 +325,7 @@ pub struct RestoreArguments {
 
 impl RestoreArguments {
     /// The moment to restore; `None` for a backup.
-    pub fn moment(&self) -> Result<Option<RecoveryTarget>, Problem> {
+    pub(crate) fn moment(&self) -> Result<Option<RecoveryTarget>, Problem> {
         Ok(match &self.to {
             Some(RecoveryTarget::BeforeDeletion(_)) if self.keys.is_empty() => {
                 return Err(Problem::new(
@@ -344,7 +344,7 @@ impl RestoreArguments {
 
 /// The choices of `--compression`.
 #[derive(Clone, Copy, Debug, ValueEnum)]
-pub enum Compression {
+pub(crate) enum Compression {
     Zstd,
     Gzip,
     None,
@@ -352,7 +352,7 @@ pub enum Compression {
 
 /// The choices of `--overwrite`.
 #[derive(Clone, Copy, Debug, ValueEnum)]
-pub enum OverwriteMode {
+pub(crate) enum OverwriteMode {
     /// Refuse a target that has keys; with --keys, keep the keys that exist
     Never,
     /// Replace the keys and functions that are in the backup

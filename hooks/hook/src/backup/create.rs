@@ -40,7 +40,7 @@ struct BackupRequest {
     retention: Option<Retention>,
 }
 
-pub fn run(arguments: &CreateArguments) -> Result<(), Failure> {
+pub(crate) fn run(arguments: &CreateArguments) -> Result<(), Failure> {
     let Some(path) = &arguments.place.desired else {
         return succeeded(
             TASK.run_detached(&|control| BackupRequest::local(arguments)?.run(control)),

@@ -18,12 +18,15 @@ use super::job::ReleaseHandle;
 
 /// Returns the spec of a separate Job that mounts the backup PVC and takes the backup. Returns
 /// `None` if this hook Job takes the backup itself.
-pub fn spec() -> Option<Value> {
+pub(crate) fn spec() -> Option<Value> {
     serde_json::from_str(&std::env::var("MIDSHIPS_BACKUP_JOB").ok()?).ok()
 }
 
 /// Returns the text `PVC NAME`, for use in a message, if the PVC `name` does not exist.
-pub fn missing_claim(release: &ReleaseHandle, name: &str) -> Result<Option<String>, Problem> {
+pub(crate) fn missing_claim(
+    release: &ReleaseHandle,
+    name: &str,
+) -> Result<Option<String>, Problem> {
     let claims = release.request(async |client| client.list::<PersistentVolumeClaim>("").await)?;
     Ok(claims
         .iter()
@@ -32,7 +35,11 @@ pub fn missing_claim(release: &ReleaseHandle, name: &str) -> Result<Option<Strin
 }
 
 /// Runs the separate Job that mounts the backup PVC and takes the backup, and relays its log.
-pub fn run(control: &TaskHandle, release: &ReleaseHandle, spec: &Value) -> Result<String, Problem> {
+pub(crate) fn run(
+    control: &TaskHandle,
+    release: &ReleaseHandle,
+    spec: &Value,
+) -> Result<String, Problem> {
     let name = format!("{}-pvc-backup", release.full_name);
     release.request(async |client| {
         let jobs = client.resources::<Job>();

@@ -176,7 +176,7 @@ impl StandbyEnvironment for StandbyFeeder {
     }
 }
 
-pub fn run(arguments: &FeedArguments) -> Result<(), Failure> {
+pub(crate) fn run(arguments: &FeedArguments) -> Result<(), Failure> {
     let (feeder, release) = StandbyFeeder::new(arguments)?;
     let listener = TcpListener::bind(any_address(FEEDER_PORT).as_slice())
         .map_err(|error| Failure::Crash(format!("port {FEEDER_PORT}: {error}")))?;

@@ -15,7 +15,7 @@ const AWAIT: &str = "await-restore";
 const ADMIT: &str = "admit-clients";
 
 /// Whether servers that start on an empty volume reject clients.
-pub fn is_armed(release: &ReleaseHandle) -> Result<bool, Problem> {
+pub(crate) fn is_armed(release: &ReleaseHandle) -> Result<bool, Problem> {
     let keys = release.config_map(CONFIGURATION)?.unwrap_or_default().data;
     Ok(keys.contains_key(AWAIT) && !keys.contains_key(ADMIT))
 }
@@ -26,7 +26,7 @@ fn disarm(release: &ReleaseHandle) -> Result<(), Problem> {
 
 /// Runs before an upgrade, and keeps the gate open if the release already serves clients, so that
 /// the upgrade does not start to reject them.
-pub fn keep_open(release: &ReleaseHandle) -> Result<(), Problem> {
+pub(crate) fn keep_open(release: &ReleaseHandle) -> Result<(), Problem> {
     match release.config_map(CONFIGURATION)? {
         Some(map) if !map.data.contains_key(AWAIT) => disarm(release),
         _ => Ok(()),
@@ -34,7 +34,7 @@ pub fn keep_open(release: &ReleaseHandle) -> Result<(), Problem> {
 }
 
 /// Stops rejecting client connections, on the running servers and on those that start later.
-pub fn open(
+pub(crate) fn open(
     control: &TaskHandle,
     release: &ReleaseHandle,
     access: &SecretMounts,

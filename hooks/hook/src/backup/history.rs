@@ -23,7 +23,7 @@ const COLUMNS: [Column; 7] = [
     Column::Text("KEY"),
 ];
 
-pub fn run(arguments: &HistoryArguments) -> Result<(), Failure> {
+pub(crate) fn run(arguments: &HistoryArguments) -> Result<(), Failure> {
     let HistoryArguments { place, output, .. } = arguments;
     let store = inspect::store(place, arguments.origin.from.as_deref())?;
     let recording = ContinuousBackup::read(

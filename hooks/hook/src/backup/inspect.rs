@@ -30,7 +30,7 @@ use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log::{self, format_problem};
 
-pub const TASK: TaskOptions = TaskOptions {
+pub(crate) const TASK: TaskOptions = TaskOptions {
     name: "read_backup",
     yields: false,
     log: note,
@@ -38,7 +38,7 @@ pub const TASK: TaskOptions = TaskOptions {
 
 /// Returns the task settings for a command that only reads backups. For JSON output, progress
 /// messages are off, so that only the document is printed.
-pub fn task(output: OutputFormat) -> TaskOptions {
+pub(crate) fn task(output: OutputFormat) -> TaskOptions {
     match output {
         OutputFormat::Text | OutputFormat::Wide => TASK,
         OutputFormat::Json => TaskOptions {
@@ -49,7 +49,7 @@ pub fn task(output: OutputFormat) -> TaskOptions {
 }
 
 /// Opens the backup directory of the release, or of the other release that `from` names.
-pub fn store(place: &StoreArguments, from: Option<&str>) -> Result<Store, Failure> {
+pub(crate) fn store(place: &StoreArguments, from: Option<&str>) -> Result<Store, Failure> {
     let Some(path) = &place.desired else {
         return Ok(storage::local(place, None)?);
     };
@@ -63,7 +63,10 @@ pub fn store(place: &StoreArguments, from: Option<&str>) -> Result<Store, Failur
 }
 
 /// The private keys of the release, or those in a local file.
-pub fn identities(place: &StoreArguments, file: Option<&Path>) -> Result<DecryptionKeys, Failure> {
+pub(crate) fn identities(
+    place: &StoreArguments,
+    file: Option<&Path>,
+) -> Result<DecryptionKeys, Failure> {
     Ok(match &place.desired {
         Some(path) => storage::mounted_identities(
             &ReleaseSettings::read(path)?
@@ -76,7 +79,7 @@ pub fn identities(place: &StoreArguments, file: Option<&Path>) -> Result<Decrypt
     })
 }
 
-pub fn source(selection: &BackupSelection) -> Result<RestoreSource, Failure> {
+pub(crate) fn source(selection: &BackupSelection) -> Result<RestoreSource, Failure> {
     let identities = identities(&selection.place, selection.identity.as_deref())?;
     Ok(RestoreSource::backup(
         &store(&selection.place, None)?,
@@ -86,7 +89,7 @@ pub fn source(selection: &BackupSelection) -> Result<RestoreSource, Failure> {
 }
 
 /// Prints the JSON document on one line, or the problems as text.
-pub fn conclude(output: OutputFormat, mut document: Value, problems: &[&Problem]) -> Exit {
+pub(crate) fn conclude(output: OutputFormat, mut document: Value, problems: &[&Problem]) -> Exit {
     let problems: Vec<_> = problems.iter().copied().map(format_problem).collect();
     document["problems"] = json!(problems);
     match output {
@@ -104,7 +107,7 @@ pub fn conclude(output: OutputFormat, mut document: Value, problems: &[&Problem]
     }
 }
 
-pub fn list(
+pub(crate) fn list(
     place: &StoreArguments,
     origin: &SourceRelease,
     output: OutputFormat,
@@ -203,7 +206,7 @@ fn summary(backup: &Manifest) -> Value {
     })
 }
 
-pub fn verify(selection: &BackupSelection, output: OutputFormat) -> Result<Exit, Failure> {
+pub(crate) fn verify(selection: &BackupSelection, output: OutputFormat) -> Result<Exit, Failure> {
     let report = |id: &str, is_checked: bool, problem: Option<&Problem>| {
         let document = json!({ "id": id, "ok": problem.is_none(), "contentChecked": is_checked });
         conclude(output, document, problem.as_slice())
@@ -253,7 +256,7 @@ fn has_messages(place: &StoreArguments, store: &Store) -> Result<bool, Failure> 
     Ok(timeline.is_ok_and(|it| it.chains.iter().any(|chain| !chain.head.logs().is_empty())))
 }
 
-pub fn drill(selection: &BackupSelection, program: Option<&Path>) -> Result<(), Failure> {
+pub(crate) fn drill(selection: &BackupSelection, program: Option<&Path>) -> Result<(), Failure> {
     let (place, is_latest) = (&selection.place, selection.backup == "latest");
     let (store, tools) = (
         store(place, None)?,
@@ -332,7 +335,7 @@ pub fn drill(selection: &BackupSelection, program: Option<&Path>) -> Result<(), 
     }))
 }
 
-pub fn download(
+pub(crate) fn download(
     selection: &BackupSelection,
     directory: &Path,
     moment: Option<&RecoveryTarget>,

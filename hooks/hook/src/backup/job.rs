@@ -25,17 +25,17 @@ use crate::input::desired::DesiredFile;
 use crate::kubernetes::connection;
 use crate::output::clock::Clock;
 use crate::output::failure::Failure;
-pub use crate::output::log::note;
+pub(crate) use crate::output::log::note;
 
 /// How long a local command waits for its servers.
-pub const LOCAL_PATIENCE: Duration = Duration::from_secs(4);
+pub(crate) const LOCAL_PATIENCE: Duration = Duration::from_secs(4);
 
 /// How long a Redis backup or restore may make no progress. Every wait for a server or the store is
 /// shorter than this, or reports progress.
 const STALL_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Ends a task that stalls, so that it does not hold the lease until the Job's deadline.
-pub fn expect_progress(control: &TaskHandle) {
+pub(crate) fn expect_progress(control: &TaskHandle) {
     control.expect_progress(STALL_TIMEOUT, |problem| {
         let failure = Failure::Ended(Outcome::Stuck(problem.clone()), Vec::new());
         std::process::exit(failure.conclude(Clock::start(), None).code());
@@ -43,7 +43,7 @@ pub fn expect_progress(control: &TaskHandle) {
 }
 
 /// Turns an outcome other than Done into a failure.
-pub fn succeeded(outcome: Outcome) -> Result<(), Failure> {
+pub(crate) fn succeeded(outcome: Outcome) -> Result<(), Failure> {
     match outcome {
         Outcome::Done { .. } => Ok(()),
         outcome => Err(Failure::Ended(outcome, Vec::new())),
@@ -52,23 +52,23 @@ pub fn succeeded(outcome: Outcome) -> Result<(), Failure> {
 
 /// Identifies a release, and gives access to its Kubernetes objects.
 #[derive(Clone, Debug)]
-pub struct ReleaseHandle {
+pub(crate) struct ReleaseHandle {
     pub namespace: String,
     pub full_name: String,
 }
 
 /// The contents of `desired.json`, for a release of any family.
-pub struct ReleaseSettings {
+pub(crate) struct ReleaseSettings {
     pub file: DesiredFile,
     pub release: ReleaseHandle,
 }
 
 impl ReleaseSettings {
-    pub fn read(path: &Path) -> Result<Self, Failure> {
+    pub(crate) fn read(path: &Path) -> Result<Self, Failure> {
         Ok(Self::of(DesiredFile::read(path)?))
     }
 
-    pub fn of(file: DesiredFile) -> Self {
+    pub(crate) fn of(file: DesiredFile) -> Self {
         let release = ReleaseHandle {
             namespace: file.desired.namespace.clone(),
             full_name: file.desired.full_name.clone(),
@@ -77,12 +77,12 @@ impl ReleaseSettings {
     }
 
     /// Whether the release has Redis or Valkey servers.
-    pub fn is_redis(&self) -> bool {
+    pub(crate) fn is_redis(&self) -> bool {
         [redis::CHART, redis_cluster::CHART, redis_sentinel::CHART].contains(&self.file.chart())
     }
 
     /// A top-level section of the values.
-    pub fn section<T: Default + DeserializeOwned>(&self, name: &str) -> Result<T, Problem> {
+    pub(crate) fn section<T: Default + DeserializeOwned>(&self, name: &str) -> Result<T, Problem> {
         self.file.values().get(name).map_or_else(
             || Ok(T::default()),
             |section| T::deserialize(section).map_err(mismatch),
@@ -91,12 +91,12 @@ impl ReleaseSettings {
 
     /// The `backup` section of the values. It is parsed as the type of the Redis Cluster chart,
     /// which has all the fields of the other charts' `backup` sections.
-    pub fn backup(&self) -> Result<ClusterBackup, Problem> {
+    pub(crate) fn backup(&self) -> Result<ClusterBackup, Problem> {
         self.section("backup")
     }
 
     /// How the release's backups are compressed and encrypted.
-    pub fn encoding(&self) -> Result<Encoding, Problem> {
+    pub(crate) fn encoding(&self) -> Result<Encoding, Problem> {
         let backup = self.backup()?.common;
         let compression = match backup.compression {
             values::Compression::Zstd => Compression::Zstd,
@@ -107,12 +107,12 @@ impl ReleaseSettings {
     }
 
     /// The directory of the release's own backups.
-    pub fn store(&self) -> Result<Store, Problem> {
+    pub(crate) fn store(&self) -> Result<Store, Problem> {
         Ok(storage::mounted(&self.backup()?.common.destination)?.child(&self.release.directory()))
     }
 }
 
-pub fn mismatch(why: impl std::fmt::Display) -> Problem {
+pub(crate) fn mismatch(why: impl std::fmt::Display) -> Problem {
     Problem::new(
         "desired.json",
         why,
@@ -122,12 +122,12 @@ pub fn mismatch(why: impl std::fmt::Display) -> Problem {
 
 impl ReleaseHandle {
     /// The release's backup directory, relative to the prefix of the store.
-    pub fn directory(&self) -> String {
+    pub(crate) fn directory(&self) -> String {
         format!("{}/{}", self.namespace, self.full_name)
     }
 
     /// Sends a request from any thread, with a few retries.
-    pub fn request<T, E: ToString>(
+    pub(crate) fn request<T, E: ToString>(
         &self,
         send: impl AsyncFn(Client) -> Result<T, E>,
     ) -> Result<T, Problem> {
@@ -148,7 +148,7 @@ impl ReleaseHandle {
     }
 
     /// The ConfigMap `FULLNAME-SUFFIX`.
-    pub fn config_map(&self, suffix: &str) -> Result<Option<StoredJournal>, Problem> {
+    pub(crate) fn config_map(&self, suffix: &str) -> Result<Option<StoredJournal>, Problem> {
         let query = Query::ConfigMap {
             name: format!("{}-{suffix}", self.full_name),
         };
@@ -164,7 +164,7 @@ impl ReleaseHandle {
     }
 
     /// Replaces the hook's keys in the ConfigMap `FULLNAME-SUFFIX`.
-    pub fn apply(
+    pub(crate) fn apply(
         &self,
         suffix: &str,
         data: &BTreeMap<&str, String>,
@@ -175,7 +175,7 @@ impl ReleaseHandle {
     }
 
     /// The PVCs of the servers.
-    pub fn claims(&self) -> Result<Vec<Pvc>, Problem> {
+    pub(crate) fn claims(&self) -> Result<Vec<Pvc>, Problem> {
         let query = Query::Claims {
             cluster: self.full_name.clone(),
         };
@@ -186,19 +186,19 @@ impl ReleaseHandle {
     }
 
     /// Why a Job was killed for lack of memory, if it was.
-    pub fn out_of_memory(&self, job: &str) -> Option<String> {
+    pub(crate) fn out_of_memory(&self, job: &str) -> Option<String> {
         self.request(async |client| client.job_out_of_memory(job).await)
             .ok()?
     }
 
     /// The journal; empty if there is none.
-    pub fn journal(&self) -> Result<StoredJournal, Problem> {
+    pub(crate) fn journal(&self) -> Result<StoredJournal, Problem> {
         Ok(self.config_map("journal")?.unwrap_or_default())
     }
 
     /// The fingerprints (hashes of the inputs) of the finished tasks in the release's journal,
     /// oldest first.
-    pub fn finished(&self) -> Result<Vec<String>, Problem> {
+    pub(crate) fn finished(&self) -> Result<Vec<String>, Problem> {
         let journal = Journal::verify(&self.journal()?)
             .map_err(|error| Problem::new("journal", error, "reinstall this release"))?;
         Ok(journal
@@ -210,7 +210,7 @@ impl ReleaseHandle {
 
     /// Adds a finished task to the history in the release's journal. This does not take the lease,
     /// so it is safe only for a release that runs a single Job.
-    pub fn add_finished(
+    pub(crate) fn add_finished(
         &self,
         task: &str,
         fingerprint: &str,
@@ -253,7 +253,7 @@ impl ReleaseHandle {
     }
 
     /// Identifies this installation: the journal's UID changes only when the release is installed again.
-    pub fn installation(&self) -> Result<String, Problem> {
+    pub(crate) fn installation(&self) -> Result<String, Problem> {
         let name = format!("{}-journal", self.full_name);
         let uid = self.request(async |client| client.config_map_uid(&name).await)?;
         Ok(uid.unwrap_or_default())
@@ -261,7 +261,7 @@ impl ReleaseHandle {
 
     /// Reads the values that Helm applied last, which may differ from those that this Job started
     /// with.
-    pub fn applied(&self) -> Result<Option<ReleaseSettings>, Problem> {
+    pub(crate) fn applied(&self) -> Result<Option<ReleaseSettings>, Problem> {
         let data = self
             .config_map("after")?
             .map(|map| map.data)
@@ -272,7 +272,7 @@ impl ReleaseHandle {
 
     /// Runs a task while it holds the release's lease. If the task gives up the lease to an
     /// upgrade, it starts again after that upgrade.
-    pub fn run(&self, task: &TaskOptions, work: Work) -> Result<(), Failure> {
+    pub(crate) fn run(&self, task: &TaskOptions, work: Work) -> Result<(), Failure> {
         let clock = Clock::start();
         let mut world = RealWorld::connect(
             clock,

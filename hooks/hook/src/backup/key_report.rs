@@ -16,7 +16,7 @@ use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log;
 
-pub fn run(arguments: &KeysArguments) -> Result<Exit, Failure> {
+pub(crate) fn run(arguments: &KeysArguments) -> Result<Exit, Failure> {
     let (output, report) = (arguments.output, OnceLock::new());
     let source = match source(arguments) {
         Err(Failure::Refused(problem)) => {

@@ -18,12 +18,12 @@ use crate::kubernetes::admission;
 const WATCH: Duration = Duration::from_secs(3);
 
 /// The `host:port` of a source.
-pub fn address(values: &LiveSource) -> String {
+pub(crate) fn address(values: &LiveSource) -> String {
     format!("{}:{}", values.host, values.port)
 }
 
 /// One attempt to copy running servers.
-pub struct LiveCopyAttempt<'a> {
+pub(crate) struct LiveCopyAttempt<'a> {
     control: &'a TaskHandle,
     values: &'a LiveSource,
     servers: live::LiveSource,
@@ -32,7 +32,7 @@ pub struct LiveCopyAttempt<'a> {
 }
 
 impl<'a> LiveCopyAttempt<'a> {
-    pub fn start(
+    pub(crate) fn start(
         control: &'a TaskHandle,
         values: &'a LiveSource,
         target: &ServerEndpoints,
@@ -52,7 +52,7 @@ impl<'a> LiveCopyAttempt<'a> {
 
     /// Takes snapshots of the source's servers. Fails if the source has already received writes
     /// that the snapshots lack.
-    pub fn capture(&self, scratch: &Store) -> Result<RestoreSource, Problem> {
+    pub(crate) fn capture(&self, scratch: &Store) -> Result<RestoreSource, Problem> {
         self.control.pause(WATCH)?;
         self.check_writes("retry")?;
         let source = self.servers.capture(self.control, scratch)?;
@@ -60,7 +60,7 @@ impl<'a> LiveCopyAttempt<'a> {
     }
 
     /// Reports whether the finished copy has all writes. Fails if not, unless `allowWrites` is set.
-    pub fn conclude(&self) -> Result<String, Problem> {
+    pub(crate) fn conclude(&self) -> Result<String, Problem> {
         self.check_writes("retry with overwrite: Everything")
     }
 

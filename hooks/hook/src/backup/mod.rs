@@ -3,14 +3,14 @@
 //! A command gets its settings in one of three ways. With a release name, it runs in a Job created from the release's CronJob. In
 //! such a Job, it reads `--desired`. With `--store`, it runs locally and needs no Kubernetes.
 
-pub mod arguments;
+pub(crate) mod arguments;
 mod create;
 mod delegate;
 mod feed;
 mod gate;
 mod history;
 mod inspect;
-pub mod job;
+pub(crate) mod job;
 mod key_report;
 mod live_copy;
 mod messages;
@@ -23,10 +23,10 @@ mod restore;
 mod restore_request;
 mod running;
 mod storage;
-pub mod subject;
-pub mod times;
+pub(crate) mod subject;
+pub(crate) mod times;
 mod undo;
-pub mod upgrade;
+pub(crate) mod upgrade;
 mod windows;
 mod workshop;
 
@@ -35,7 +35,7 @@ use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 
 /// Runs a subcommand.
-pub fn run(command: &BackupCommand) -> Exit {
+pub(crate) fn run(command: &BackupCommand) -> Exit {
     let done = |()| Exit::Done;
     let result = remote::run(command).unwrap_or_else(|| match command {
         BackupCommand::Create(arguments) => create::run(arguments).map(done),

@@ -15,12 +15,12 @@ use crate::kubernetes::lookup::UserKubernetesClient;
 const QUERY_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Whether the user has to confirm this restore.
-pub fn is_needed(restore: &RestoreArguments) -> bool {
+pub(crate) fn is_needed(restore: &RestoreArguments) -> bool {
     !matches!(restore.overwrite, OverwriteMode::Never) && restore.confirmation.is_needed()
 }
 
 /// Prompts the user to confirm a restore into a release.
-pub async fn confirm_release(
+pub(crate) async fn confirm_release(
     restore: &RestoreArguments,
     client: &Client,
     full_name: &str,
@@ -38,7 +38,11 @@ pub async fn confirm_release(
 }
 
 /// Prompts the user to confirm a restore into `target`. `keys` is its current number of keys.
-pub fn confirm(restore: &RestoreArguments, target: &str, keys: Option<u64>) -> Result<(), Problem> {
+pub(crate) fn confirm(
+    restore: &RestoreArguments,
+    target: &str,
+    keys: Option<u64>,
+) -> Result<(), Problem> {
     confirmation::ask(&text(restore, target, keys)?)
 }
 

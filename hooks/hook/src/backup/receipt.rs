@@ -16,7 +16,7 @@ const REQUEST: &str = "request";
 const VOLUMES: &str = "volumes";
 
 /// Records that the release's volumes hold the result of this request.
-pub fn write(release: &ReleaseHandle, request: &str) -> Result<(), Problem> {
+pub(crate) fn write(release: &ReleaseHandle, request: &str) -> Result<(), Problem> {
     let claims = release.claims()?;
     let volumes: Vec<_> = claims.iter().map(|claim| claim.uid.as_str()).collect();
     release.apply(
@@ -28,14 +28,14 @@ pub fn write(release: &ReleaseHandle, request: &str) -> Result<(), Problem> {
 
 /// Clears the record of an earlier finished restore. Call it before a new restore writes, so that
 /// partial data is never mistaken for the earlier result.
-pub fn revoke(release: &ReleaseHandle) -> Result<(), Problem> {
+pub(crate) fn revoke(release: &ReleaseHandle) -> Result<(), Problem> {
     release
         .config_map(SUFFIX)?
         .map_or(Ok(()), |_| release.apply(SUFFIX, &BTreeMap::new(), &[]))
 }
 
 /// Whether an earlier installation finished this request, and its data is still there.
-pub fn is_valid(
+pub(crate) fn is_valid(
     control: &TaskHandle,
     settings: &ReleaseSettings,
     subject: &BackupOrRestoreServers,

@@ -45,7 +45,7 @@ struct Recorder<'a> {
 
 /// Reads the mounted values again. The kubelet updates them, so a scale-out needs no recorder
 /// restart, which could leave a gap.
-pub fn mounted(path: &Path) -> Result<ReleaseSettings, Problem> {
+pub(crate) fn mounted(path: &Path) -> Result<ReleaseSettings, Problem> {
     Ok(ReleaseSettings::of(
         DesiredFile::read(path).map_err(mismatch)?,
     ))
@@ -166,7 +166,7 @@ impl RecorderEnvironment for Recorder<'_> {
     }
 }
 
-pub fn run(arguments: &RecordArguments) -> Result<(), Failure> {
+pub(crate) fn run(arguments: &RecordArguments) -> Result<(), Failure> {
     let values = arguments
         .place
         .desired

@@ -23,7 +23,7 @@ const SOME_KEYS: TaskOptions = TaskOptions {
     ..ON_DEMAND
 };
 
-pub fn run(arguments: &RestoreArguments) -> Result<(), Failure> {
+pub(crate) fn run(arguments: &RestoreArguments) -> Result<(), Failure> {
     let place = &arguments.selection.place;
     let path = place
         .desired

@@ -17,7 +17,7 @@ use crate::output::failure::Failure;
 use crate::output::log;
 
 /// Runs the command in a Job. Returns `None` if the command names no release.
-pub fn run(command: &BackupCommand) -> Option<Result<Exit, Failure>> {
+pub(crate) fn run(command: &BackupCommand) -> Option<Result<Exit, Failure>> {
     let json = |output: &OutputFormat| {
         matches!(output, OutputFormat::Json).then(|| "--output=json".to_owned())
     };

@@ -26,7 +26,7 @@ const AT_INSTALL: TaskOptions = TaskOptions {
     yields: false,
     log: note,
 };
-pub const ON_DEMAND: TaskOptions = TaskOptions {
+pub(crate) const ON_DEMAND: TaskOptions = TaskOptions {
     name: task_names::ON_DEMAND,
     ..AT_INSTALL
 };
@@ -36,7 +36,10 @@ fn checkpoint(journal: &StoredJournal, task: &TaskOptions) -> RestoreCheckpoint 
 }
 
 /// Whether the release still waits for its restore at install time.
-pub fn is_pending(settings: &ReleaseSettings, journal: &StoredJournal) -> Result<bool, Problem> {
+pub(crate) fn is_pending(
+    settings: &ReleaseSettings,
+    journal: &StoredJournal,
+) -> Result<bool, Problem> {
     let is_restored = [AT_INSTALL, ON_DEMAND]
         .iter()
         .any(|task| checkpoint(journal, task).result.is_some());
@@ -44,12 +47,12 @@ pub fn is_pending(settings: &ReleaseSettings, journal: &StoredJournal) -> Result
 }
 
 /// Whether a `redis-restore` release or `backup restore` has begun to write and has not finished.
-pub fn is_interrupted(journal: &StoredJournal) -> bool {
+pub(crate) fn is_interrupted(journal: &StoredJournal) -> bool {
     checkpoint(journal, &ON_DEMAND).is_unfinished()
 }
 
 /// The backups that interrupted restores need in order to resume.
-pub fn backups_in_use(journal: &StoredJournal) -> Vec<String> {
+pub(crate) fn backups_in_use(journal: &StoredJournal) -> Vec<String> {
     let checkpoints = [AT_INSTALL, ON_DEMAND].map(|task| checkpoint(journal, &task));
     checkpoints
         .into_iter()
@@ -58,7 +61,7 @@ pub fn backups_in_use(journal: &StoredJournal) -> Vec<String> {
         .collect()
 }
 
-pub fn run(arguments: &flags::RestoreArguments) -> Result<(), Failure> {
+pub(crate) fn run(arguments: &flags::RestoreArguments) -> Result<(), Failure> {
     let place = &arguments.selection.place;
     match place
         .desired
@@ -152,7 +155,7 @@ fn at_install(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), F
 /// After a finished restore into a release with `restore.enabled`, records that the volumes hold
 /// the restored data, and lets clients connect. Later Jobs repeat this, because a Job can be killed
 /// just before it.
-pub fn conclude(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), Failure> {
+pub(crate) fn conclude(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), Failure> {
     let (release, wanted) = (
         &settings.release,
         settings.section::<values::Restore>("restore")?,

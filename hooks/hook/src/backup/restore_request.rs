@@ -33,17 +33,17 @@ use crate::families::redis;
 use crate::input::arguments::SecretMounts;
 
 /// The tasks that keep a [`RestoreCheckpoint`] in the target's journal.
-pub mod task_names {
-    pub const AT_INSTALL: &str = "restore_at_install";
-    pub const ON_DEMAND: &str = "restore_backup";
-    pub const SOME_KEYS: &str = "restore_keys";
+pub(crate) mod task_names {
+    pub(crate) const AT_INSTALL: &str = "restore_at_install";
+    pub(crate) const ON_DEMAND: &str = "restore_backup";
+    pub(crate) const SOME_KEYS: &str = "restore_keys";
     pub(super) const ALL: [&str; 3] = [AT_INSTALL, ON_DEMAND, SOME_KEYS];
 }
 
 /// The state of a restore in the target's journal.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
-pub struct RestoreCheckpoint {
+pub(crate) struct RestoreCheckpoint {
     /// Identifies the initiator of the restore: the installation of a `redis-restore` release, or a
     /// Job.
     pub owner: String,
@@ -74,7 +74,7 @@ pub struct RestoreCheckpoint {
 
 impl RestoreCheckpoint {
     /// Whether the restore has begun to write and has not finished.
-    pub fn is_unfinished(&self) -> bool {
+    pub(crate) fn is_unfinished(&self) -> bool {
         self.position.is_some() && self.result.is_none()
     }
 
@@ -86,7 +86,7 @@ impl RestoreCheckpoint {
 }
 
 /// The directory of the source, relative to the prefix.
-pub fn directory(target: &ReleaseHandle, wanted: &values::Restore) -> String {
+pub(crate) fn directory(target: &ReleaseHandle, wanted: &values::Restore) -> String {
     match wanted.release.as_str() {
         _ if !wanted.files.is_empty() => String::new(),
         "" => target.directory(),
@@ -94,7 +94,7 @@ pub fn directory(target: &ReleaseHandle, wanted: &values::Restore) -> String {
     }
 }
 
-pub struct RestoreRequest<'a> {
+pub(crate) struct RestoreRequest<'a> {
     subject: BackupOrRestoreServers,
     store: Store,
     backup: &'a str,
@@ -119,7 +119,7 @@ pub struct RestoreRequest<'a> {
 }
 
 impl<'a> RestoreRequest<'a> {
-    pub fn local(arguments: &'a flags::RestoreArguments) -> Result<Self, Problem> {
+    pub(crate) fn local(arguments: &'a flags::RestoreArguments) -> Result<Self, Problem> {
         let flags::BackupSelection {
             place,
             backup,
@@ -149,7 +149,7 @@ impl<'a> RestoreRequest<'a> {
     }
 
     /// Adds the options that only the command line has.
-    pub fn with(self, arguments: &'a flags::RestoreArguments) -> Result<Self, Problem> {
+    pub(crate) fn with(self, arguments: &'a flags::RestoreArguments) -> Result<Self, Problem> {
         self.overwrite.check(&arguments.keys)?;
         let tools = TemporaryServerSetup::of(
             &arguments.selection.place,
@@ -164,7 +164,7 @@ impl<'a> RestoreRequest<'a> {
         })
     }
 
-    pub fn of_release(
+    pub(crate) fn of_release(
         target: &ReleaseHandle,
         wanted: &'a values::Restore,
         overwrite: OverwritePolicy,
@@ -196,14 +196,14 @@ impl<'a> RestoreRequest<'a> {
     /// Whether a new Job may resolve `--to latest` again after an unfinished restore. This has two
     /// conditions. The source must not have recorded that restore's writes, and the overwrite mode
     /// must remove all keys that it wrote.
-    pub fn can_move_on(&self) -> bool {
+    pub(crate) fn can_move_on(&self) -> bool {
         matches!(self.moment, Some((RecoveryTarget::Latest, _)))
             && !self.is_own
             && self.overwrite == OverwritePolicy::Everything
     }
 
     /// The number of keys that a Redis target has now.
-    pub fn target_keys(&self, control: &TaskHandle) -> Result<u64, Problem> {
+    pub(crate) fn target_keys(&self, control: &TaskHandle) -> Result<u64, Problem> {
         match &self.subject {
             BackupOrRestoreServers::Redis(servers) => servers.keys(control),
             BackupOrRestoreServers::Metadata(_) => Ok(0),
@@ -233,7 +233,11 @@ impl<'a> RestoreRequest<'a> {
 
     /// Runs the restore. It resumes from the saved checkpoint if that belongs to the same request
     /// as `fresh`, and otherwise starts from `fresh`.
-    pub fn run(&self, control: &TaskHandle, fresh: RestoreCheckpoint) -> Result<String, Problem> {
+    pub(crate) fn run(
+        &self,
+        control: &TaskHandle,
+        fresh: RestoreCheckpoint,
+    ) -> Result<String, Problem> {
         let saved = control
             .checkpoint::<RestoreCheckpoint>()
             .filter(|it| it.owner == fresh.owner && it.request == fresh.request);
@@ -465,7 +469,7 @@ impl<'a> RestoreRequest<'a> {
 
 /// Before the backup `latest` is restored, checks it against the continuous backup, if there is
 /// one.
-pub fn check_latest_backup(store: &Store) -> Result<(), Problem> {
+pub(crate) fn check_latest_backup(store: &Store) -> Result<(), Problem> {
     // Ignore an unreadable recording, because the credentials may be limited to the release's
     // backup directory.
     let timeline = RecordingDirectory::beside(store).and_then(|archive| archive.timeline());

@@ -9,7 +9,7 @@ use crate::input::arguments::SecretMounts;
 use crate::kubernetes::admission;
 
 /// Returns the servers of a release, after waiting for the network policies to admit this pod.
-pub fn servers(
+pub(crate) fn servers(
     release: &ReleaseHandle,
     access: &SecretMounts,
 ) -> Result<BackupOrRestoreServers, Problem> {

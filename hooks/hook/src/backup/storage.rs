@@ -18,11 +18,11 @@ use crate::input::late_secrets;
 const VOLUME: &str = "/backup/volume";
 const CREDENTIALS: &str = "/backup/credentials";
 const AUTHORITY: &str = "/backup/ca/ca.crt";
-pub const SPOOL: &str = "/backup/spool";
+pub(crate) const SPOOL: &str = "/backup/spool";
 const IDENTITY: &str = "/backup/age/identity";
 
 /// Describes the first Secret for the backup storage that the Job mounts but that does not exist.
-pub fn missing_secret() -> Option<String> {
+pub(crate) fn missing_secret() -> Option<String> {
     let mounts = [
         (Some(Path::new(CREDENTIALS)), "S3 credentials"),
         (Path::new(AUTHORITY).parent(), "S3 CA"),
@@ -35,7 +35,7 @@ pub fn missing_secret() -> Option<String> {
 }
 
 /// Opens the store that a location in the values describes, at its prefix.
-pub fn mounted(location: &Location) -> Result<Store> {
+pub(crate) fn mounted(location: &Location) -> Result<Store> {
     let store = match location.kind {
         StoreType::Pvc => Store::directory(Path::new(VOLUME))?,
         StoreType::S3 => {
@@ -51,7 +51,7 @@ pub fn mounted(location: &Location) -> Result<Store> {
 }
 
 /// The container's limit of ephemeral storage, if the chart passes it.
-pub fn ephemeral_limit() -> Option<u64> {
+pub(crate) fn ephemeral_limit() -> Option<u64> {
     std::env::var("MIDSHIPS_EPHEMERAL_STORAGE")
         .ok()?
         .parse()
@@ -109,7 +109,7 @@ fn bucket(s3: &S3) -> Result<Bucket> {
 }
 
 /// The private keys in the named Secret; none if the name is empty.
-pub fn mounted_identities(secret: &str) -> Result<DecryptionKeys> {
+pub(crate) fn mounted_identities(secret: &str) -> Result<DecryptionKeys> {
     secret_key(secret, IDENTITY)?.map_or_else(
         || Ok(DecryptionKeys::default()),
         |text| DecryptionKeys::parse(&text, &format!("Secret {secret}")),
@@ -131,7 +131,7 @@ fn secret_key(secret: &str, path: &str) -> Result<Option<String>> {
 }
 
 /// Opens the store that `--store` names.
-pub fn local(place: &StoreArguments, checksums: Option<bool>) -> Result<Store> {
+pub(crate) fn local(place: &StoreArguments, checksums: Option<bool>) -> Result<Store> {
     let location = place.store.as_deref().unwrap_or_default();
     let Some(path) = location.strip_prefix("s3://") else {
         return Store::directory(Path::new(location));
@@ -159,7 +159,7 @@ pub fn local(place: &StoreArguments, checksums: Option<bool>) -> Result<Store> {
 }
 
 /// The private keys in the file that `--identity` names.
-pub fn local_identities(file: Option<&Path>) -> Result<DecryptionKeys> {
+pub(crate) fn local_identities(file: Option<&Path>) -> Result<DecryptionKeys> {
     file.map_or_else(
         || Ok(DecryptionKeys::default()),
         |file| DecryptionKeys::parse(&read(file)?, &file.to_string_lossy()),
@@ -173,7 +173,7 @@ fn read(file: &Path) -> Result<String> {
 
 /// Returns the directory for local spool files. It avoids `/tmp`, which is often in memory that a
 /// server on the same host needs for its fork.
-pub fn spool_directory() -> PathBuf {
+pub(crate) fn spool_directory() -> PathBuf {
     std::env::var_os("TMPDIR").map_or_else(|| "/var/tmp".into(), PathBuf::from)
 }
 

@@ -13,7 +13,7 @@ const ZONES: &str = "/usr/share/zoneinfo";
 const EXAMPLES: &str = r#"write it like "2026-01-31 14:03:00 UTC", "14:03 +08:00", "14:03 Asia/Shanghai" or "10m ago""#;
 
 /// Parses the value of `--to`.
-pub fn moment(text: &str) -> Result<RecoveryTarget, String> {
+pub(crate) fn moment(text: &str) -> Result<RecoveryTarget, String> {
     let is_id =
         |(time, suffix): (&str, &str)| time.len() == 16 && time.ends_with('Z') && suffix.len() == 6;
     match text {
@@ -26,7 +26,7 @@ pub fn moment(text: &str) -> Result<RecoveryTarget, String> {
 
 /// Formats a restore target as a flag value that has the same meaning on any machine and at any
 /// later time.
-pub fn as_flag(moment: &RecoveryTarget) -> String {
+pub(crate) fn as_flag(moment: &RecoveryTarget) -> String {
     match moment {
         RecoveryTarget::At(time) => format!("--to={time}"),
         RecoveryTarget::EndOf(id) => format!("--to={id}"),
@@ -37,7 +37,7 @@ pub fn as_flag(moment: &RecoveryTarget) -> String {
 }
 
 /// Parses an absolute time with a zone, a Unix timestamp, or a relative time such as `10m ago`.
-pub fn parse(text: &str) -> Result<Timestamp, String> {
+pub(crate) fn parse(text: &str) -> Result<Timestamp, String> {
     parse_at(text.trim(), Timestamp::now())
 }
 

@@ -18,7 +18,7 @@ const START_TIMEOUT: Duration = Duration::from_mins(3);
 /// Backs up the target, and returns instructions for undoing the restore. Returns `None` if the
 /// target has no backup destination. `keys` are the key patterns of a `backup restore` command, or
 /// `None` if the `redis-restore` chart runs the restore.
-pub fn back_up(
+pub(crate) fn back_up(
     control: &TaskHandle,
     target: &ReleaseHandle,
     keys: Option<&[String]>,

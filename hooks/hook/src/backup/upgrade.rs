@@ -19,7 +19,7 @@ const TASK: TaskOptions = TaskOptions {
 
 /// Runs before an upgrade, and makes sure that a Redis release which already serves clients does
 /// not start to reject them when the upgrade turns on `restore`.
-pub fn keep_open(file: &DesiredFile) -> Result<(), Failure> {
+pub(crate) fn keep_open(file: &DesiredFile) -> Result<(), Failure> {
     let settings = ReleaseSettings::of(file.clone());
     if settings.section::<Restore>("restore")?.enabled && settings.is_redis() {
         gate::keep_open(&settings.release)?;
@@ -29,7 +29,7 @@ pub fn keep_open(file: &DesiredFile) -> Result<(), Failure> {
 
 /// Lets clients connect again after an upgrade has turned off an unfinished restore. The pods would
 /// also notice that by themselves, but only after Helm has returned.
-pub fn abandon_restore(file: &DesiredFile, access: &SecretMounts) -> Result<(), Failure> {
+pub(crate) fn abandon_restore(file: &DesiredFile, access: &SecretMounts) -> Result<(), Failure> {
     if ReleaseSettings::of(file.clone()).is_redis()
         && let BackupOrRestoreServers::Redis(servers) =
             families::release(file)?.backup_subject(access)?

@@ -20,7 +20,7 @@ const MAX_AGE: i64 = 10 * 60 * 1_000_000;
 
 /// Fails `backup drill` if the continuous backup ended too long ago to protect the release. A
 /// release that became a standby passes, because its recording ends on purpose.
-pub fn require_recent(release: &Store) -> Result<(), Problem> {
+pub(crate) fn require_recent(release: &Store) -> Result<(), Problem> {
     let timeline = RecordingDirectory::beside(release)?.timeline()?;
     match timeline.windows().next_back() {
         Some((chain, (_, end))) if now() - end > MAX_AGE && !chain.head.site().is_standby => {
@@ -54,7 +54,7 @@ fn groups(chain: &LogChain) -> usize {
 
 /// Formats the recovery windows and the gaps between them as a table, newest first. Returns `None`
 /// if nothing was recorded.
-pub fn text(timeline: &RecordingTimeline) -> Option<String> {
+pub(crate) fn text(timeline: &RecordingTimeline) -> Option<String> {
     let mut rows = Vec::new();
     for (chain, (from, to)) in timeline.windows() {
         let late = match inexact(chain, from).count() {
@@ -92,7 +92,7 @@ pub fn text(timeline: &RecordingTimeline) -> Option<String> {
 
 /// Adds the recovery `windows` and their `gaps` to a JSON document, newest first, if anything was
 /// recorded.
-pub fn add_to(document: &mut Value, timeline: &RecordingTimeline) {
+pub(crate) fn add_to(document: &mut Value, timeline: &RecordingTimeline) {
     if timeline.chains.is_empty() {
         return;
     }

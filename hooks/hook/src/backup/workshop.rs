@@ -34,7 +34,7 @@ fn installed_program() -> &'static Path {
 
 /// `backup sandbox`: runs the temporary servers that replay a continuous backup, in a separate
 /// container of the Job that has no credentials.
-pub fn serve_sandbox() -> Result<(), Failure> {
+pub(crate) fn serve_sandbox() -> Result<(), Failure> {
     let (failed, failure) = tokio::sync::oneshot::channel();
     std::thread::spawn(move || failed.send(sandbox::serve(Path::new(SOCKET), installed_program())));
     let served = connection::block_on(async {
@@ -50,7 +50,7 @@ pub fn serve_sandbox() -> Result<(), Failure> {
 }
 
 /// Owns the paths and the configuration that a [`ReplayEnvironment`] borrows to start temporary servers.
-pub struct TemporaryServerSetup {
+pub(crate) struct TemporaryServerSetup {
     program: PathBuf,
     scratch: PathBuf,
     /// The servers' configuration and the number of shards. Older charts do not mount the configuration.
@@ -58,7 +58,7 @@ pub struct TemporaryServerSetup {
 }
 
 impl TemporaryServerSetup {
-    pub fn of(place: &StoreArguments, program: Option<&Path>) -> Result<Self, Problem> {
+    pub(crate) fn of(place: &StoreArguments, program: Option<&Path>) -> Result<Self, Problem> {
         let program = program.unwrap_or_else(|| installed_program()).to_owned();
         let Some(desired) = &place.desired else {
             return Ok(Self {
@@ -78,14 +78,14 @@ impl TemporaryServerSetup {
     }
 
     /// Returns the replay options. A Job uses the sandbox container if its chart provides one.
-    pub fn choices(&self) -> ReplayOptions<'static> {
+    pub(crate) fn choices(&self) -> ReplayOptions<'static> {
         let mut choices = ReplayOptions::default();
         choices.sandbox =
             (self.release.is_some() && Path::new(SANDBOX).exists()).then_some(Path::new(SOCKET));
         choices
     }
 
-    pub fn workshop(&self) -> ReplayEnvironment<'_> {
+    pub(crate) fn workshop(&self) -> ReplayEnvironment<'_> {
         let release = self
             .release
             .as_ref()

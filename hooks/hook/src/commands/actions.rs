@@ -15,7 +15,7 @@ use crate::output::failure::Failure;
 use crate::output::log;
 
 #[derive(Debug, Subcommand)]
-pub enum ActionCommand {
+pub(crate) enum ActionCommand {
     /// Run the post-upgrade Job again, to repair a release or finish pending work.
     Reconcile {
         #[command(flatten)]
@@ -69,7 +69,7 @@ pub enum ActionCommand {
 }
 
 /// Starts the Job and follows it. The Job continues if this process ends.
-pub fn run(request: &ActionCommand) -> Exit {
+pub(crate) fn run(request: &ActionCommand) -> Exit {
     let (named, action, pod) = match request {
         ActionCommand::Reconcile { named, .. } => (named, Action::Reconcile, None),
         ActionCommand::Restart { named, pod } => (named, Action::Restart, pod.as_deref()),

@@ -17,7 +17,7 @@ use crate::output::log;
 const STRAGGLER: Duration = Duration::from_millis(1500);
 
 /// The contexts to query, or `None` for the ordinary output about one cluster.
-pub fn select(named: &[String], all: bool) -> Result<Option<Vec<String>>, String> {
+pub(crate) fn select(named: &[String], all: bool) -> Result<Option<Vec<String>>, String> {
     if all && !named.is_empty() {
         return Err("pass either --all-contexts or --context".to_owned());
     }
@@ -46,13 +46,13 @@ pub fn select(named: &[String], all: bool) -> Result<Option<Vec<String>>, String
 }
 
 /// A context, and its response or the reason why there is none.
-pub type ContextResponse<T> = (String, Result<T, String>);
+pub(crate) type ContextResponse<T> = (String, Result<T, String>);
 
 /// Queries all contexts, and returns their responses sorted by context name. For text output,
 /// `show` receives them in batches as they arrive.
 ///
 /// Each context gets a thread, because a credential plugin blocks the thread that runs it.
-pub fn query_all<T: Send>(
+pub(crate) fn query_all<T: Send>(
     contexts: &[String],
     output: OutputFormat,
     query: impl AsyncFn(&str) -> Result<T, String> + Sync,
@@ -122,7 +122,7 @@ fn one_line(text: &str) -> String {
 
 /// Formats a table whose first column is the cluster. A cluster that did not respond gets one row,
 /// with `Unknown` in the column at index `state` and the error in the last column.
-pub fn cluster_table<T, const N: usize, const WIDE: usize>(
+pub(crate) fn cluster_table<T, const N: usize, const WIDE: usize>(
     titles: [&'static str; N],
     state: usize,
     responses: &[ContextResponse<T>],
@@ -165,13 +165,13 @@ pub fn cluster_table<T, const N: usize, const WIDE: usize>(
 
 /// The releases that one cluster has reported.
 #[derive(Serialize)]
-pub struct ClusterReleases<R> {
+pub(crate) struct ClusterReleases<R> {
     pub releases: Vec<R>,
     pub problems: Vec<Problem>,
 }
 
 /// The problems of the clusters that responded, each with its cluster.
-pub fn problems<R>(responses: &[ContextResponse<ClusterReleases<R>>]) -> Vec<Problem> {
+pub(crate) fn problems<R>(responses: &[ContextResponse<ClusterReleases<R>>]) -> Vec<Problem> {
     let each = responses.iter().flat_map(|(cluster, response)| {
         let own = response.iter().flat_map(|found| &found.problems);
         own.map(move |problem| Problem::new(format!("{cluster}: {}", problem.object), &problem.why))
@@ -197,7 +197,7 @@ struct MultiClusterDocument<'a, R, M> {
 }
 
 /// Prints the JSON document if that is the format, and derives the exit code. `wanted` is the release that the caller has named.
-pub fn finish<R: Serialize>(
+pub(crate) fn finish<R: Serialize>(
     responses: &[ContextResponse<ClusterReleases<R>>],
     wanted: Option<&str>,
     more: impl Serialize,
@@ -248,7 +248,7 @@ pub fn finish<R: Serialize>(
 }
 
 /// Prints why the contexts cannot be selected, and returns the exit code of a usage error.
-pub fn unusable(why: &str) -> Exit {
+pub(crate) fn unusable(why: &str) -> Exit {
     log::complain(why);
     Exit::Usage
 }

@@ -16,7 +16,7 @@ use crate::output::log;
 
 /// The options of `count-nodes`, which identify the pods that each need a node of their own.
 #[derive(Args, Debug)]
-pub struct CountNodesArguments {
+pub(crate) struct CountNodesArguments {
     /// Number of nodes required
     #[arg(value_name = "NUMBER")]
     pub wanted: usize,
@@ -46,7 +46,7 @@ const LOOK: Duration = Duration::from_secs(1);
 const JOB_LABEL: &str = "batch.kubernetes.io/controller-uid";
 
 /// Waits until there are enough nodes, or refuses.
-pub fn count(arguments: &CountNodesArguments) -> Exit {
+pub(crate) fn count(arguments: &CountNodesArguments) -> Exit {
     let CountNodesArguments { wanted, field, .. } = arguments;
     run_command(async {
         let nodes = wait_for_nodes(arguments).await?;

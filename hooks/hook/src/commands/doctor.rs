@@ -33,7 +33,7 @@ const WORST: usize = 2;
 
 /// The options of `doctor`.
 #[derive(Args, Debug)]
-pub struct DoctorArguments {
+pub(crate) struct DoctorArguments {
     #[command(flatten)]
     releases: ReleaseSelection,
     /// Also write to each master and read it back, from a pod, as `helm test` does
@@ -164,7 +164,7 @@ fn exit_of<'a>(mut diagnoses: impl Iterator<Item = &'a Diagnosis>, exit: Exit) -
 }
 
 /// Examines the selected releases.
-pub fn doctor(
+pub(crate) fn doctor(
     DoctorArguments {
         releases: selected,
         probe,

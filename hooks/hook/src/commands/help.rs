@@ -38,7 +38,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
 ];
 
 /// Replaces the flat list of subcommands, because clap has only one heading for them.
-pub fn grouped(program: Command) -> Command {
+pub(crate) fn grouped(program: Command) -> Command {
     let styles = program.get_styles();
     let (header, literal) = (styles.get_header(), styles.get_literal());
     let visible = || program.get_subcommands().filter(|it| !it.is_hide_set());

@@ -28,7 +28,7 @@ pub(super) const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The options of `logs`, which select the pods and the lines to print.
 #[derive(Args, Debug)]
-pub struct LogsArguments {
+pub(crate) struct LogsArguments {
     #[command(flatten)]
     named: ReleaseArguments,
     /// Pod name, with or without the release's prefix [default: all pods of the release]
@@ -58,7 +58,7 @@ pub struct LogsArguments {
 }
 
 /// Prints logs. The exit code is 1 if some could not be read.
-pub fn logs(arguments: &LogsArguments) -> Exit {
+pub(crate) fn logs(arguments: &LogsArguments) -> Exit {
     let ReleaseArguments { release, namespace } = &arguments.named;
     with_release(namespace.as_deref(), release, async |api, place| {
         let problems = if arguments.saved {

@@ -17,7 +17,7 @@ use crate::output::log;
 
 /// The options of `make-password`, which name the Secret to create.
 #[derive(Args, Debug)]
-pub struct MakePasswordArguments {
+pub(crate) struct MakePasswordArguments {
     /// The names of the Secrets
     #[arg(value_name = "SECRET", required = true)]
     pub secrets: Vec<String>,
@@ -33,7 +33,7 @@ pub struct MakePasswordArguments {
 const BYTES: usize = 32;
 
 /// Creates each Secret, unless it exists.
-pub fn make(
+pub(crate) fn make(
     MakePasswordArguments {
         secrets,
         namespace,

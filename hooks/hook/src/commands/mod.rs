@@ -177,7 +177,7 @@ fn is_started_as(name: &str) -> bool {
 }
 
 /// Parses the command line and runs its command.
-pub fn dispatch() -> Result<Exit, clap::Error> {
+pub(crate) fn dispatch() -> Result<Exit, clap::Error> {
     if is_started_as(completion::KUBECTL_COMPLETER) {
         return Ok(complete_for_kubectl());
     }

@@ -35,7 +35,7 @@ pub(super) struct WantedNames {
 
 impl WantedNames {
     /// Parses the words after the program's name. Returns `None` unless the last is a release or a namespace.
-    pub fn of(program: Command, words: &[String]) -> Option<Self> {
+    pub(crate) fn of(program: Command, words: &[String]) -> Option<Self> {
         let (last, earlier) = words.split_last()?;
         if last.starts_with('-') && !last.contains('=') {
             return None;
@@ -83,7 +83,7 @@ impl WantedNames {
     }
 
     /// Asks the cluster. The list is empty after an error or the timeout.
-    pub fn list(self) -> Vec<String> {
+    pub(crate) fn list(self) -> Vec<String> {
         let (sender, receiver) = mpsc::channel();
         // A credential plugin or a name lookup blocks its thread, so only another one can time out.
         std::thread::spawn(move || {

@@ -6,7 +6,7 @@ use crate::output::exit::Exit;
 use crate::output::log;
 
 /// Copies this program into a directory.
-pub fn place(directory: &Path) -> Exit {
+pub(crate) fn place(directory: &Path) -> Exit {
     let target = directory.join("midships-hook");
     if let Err(error) = std::env::current_exe().and_then(|program| std::fs::copy(program, &target))
     {

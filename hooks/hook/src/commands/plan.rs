@@ -10,7 +10,7 @@ use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 
 /// Prints the plans of one phase, or of both upgrade phases, and changes nothing.
-pub fn plan(phase: Option<Phase>, source: &JobInput) -> Exit {
+pub(crate) fn plan(phase: Option<Phase>, source: &JobInput) -> Exit {
     let clock = Clock::start();
     preview(phase, source, clock).unwrap_or_else(|failure| failure.conclude(clock, None))
 }

@@ -20,7 +20,7 @@ use crate::output::response::{draw, print};
 
 /// The options that select the releases to list.
 #[derive(Args, Debug)]
-pub struct ReleaseSelection {
+pub(crate) struct ReleaseSelection {
     /// Show only this release
     #[arg(value_name = "RELEASE")]
     pub release: Option<String>,
@@ -34,7 +34,7 @@ pub struct ReleaseSelection {
 
 /// The options of `releases`, which select the releases and the depth of their health check.
 #[derive(Args, Debug)]
-pub struct ListArguments {
+pub(crate) struct ListArguments {
     #[command(flatten)]
     releases: ReleaseSelection,
     /// Query the servers of every release [default: in a list of up to 16 releases, for up to 3 seconds]
@@ -47,7 +47,7 @@ pub struct ListArguments {
 
 /// The namespaces and clusters in which to search for releases.
 #[derive(Args, Debug)]
-pub struct SearchScope {
+pub(crate) struct SearchScope {
     /// Namespace to list [default: from the current kubeconfig context]
     #[arg(long, short, value_name = "NAMESPACE")]
     pub namespace: Option<String>,
@@ -61,7 +61,7 @@ pub struct SearchScope {
 
 /// The options of `topology`, which select the releases whose servers are queried.
 #[derive(Args, Debug)]
-pub struct TopologyArguments {
+pub(crate) struct TopologyArguments {
     /// Helm release name
     #[arg(value_name = "RELEASE")]
     pub release: String,
@@ -141,7 +141,7 @@ pub(super) fn problem(UnreadablePart { part, why }: UnreadablePart) -> Problem {
 }
 
 /// Lists the releases of a namespace, or of all.
-pub fn list(arguments: &ListArguments, contexts: &[String]) -> Exit {
+pub(crate) fn list(arguments: &ListArguments, contexts: &[String]) -> Exit {
     let check = match (arguments.check, arguments.quick) {
         (true, _) => ServerCheck::Always,
         (_, true) => ServerCheck::Never,
@@ -302,7 +302,7 @@ fn counted(ProgressCounter { done, total, unit }: &ProgressCounter) -> String {
 }
 
 /// Lists the running and past operations of the selected releases.
-pub fn operations(arguments: &ReleaseSelection, contexts: &[String]) -> Exit {
+pub(crate) fn operations(arguments: &ReleaseSelection, contexts: &[String]) -> Exit {
     let query = async |context: Option<&str>| {
         let (member, listed) = found(arguments, context).await?;
         let all = listed.releases.into_iter().map(|release| {
@@ -345,7 +345,7 @@ pub fn operations(arguments: &ReleaseSelection, contexts: &[String]) -> Exit {
 }
 
 /// Queries the servers of a release, and prints their topology.
-pub fn topology(arguments: &TopologyArguments) -> Exit {
+pub(crate) fn topology(arguments: &TopologyArguments) -> Exit {
     let namespace = arguments.namespace.as_deref();
     with_release(namespace, &arguments.release, async |person, place| {
         let report = questions::doctor::topology(person, place).await?;

@@ -11,7 +11,7 @@ use crate::output::exit::Exit;
 use crate::output::log;
 
 /// Fails with the message of the last of the named Jobs, if that Job failed.
-pub fn report(namespace: &str, jobs: &[String]) -> Exit {
+pub(crate) fn report(namespace: &str, jobs: &[String]) -> Exit {
     let selector = format!("job-name in ({})", jobs.join(","));
     match with_client(namespace, async |client| {
         let warning = |event: Event| (event.type_.as_deref() == Some("Warning")).then_some(event);

@@ -17,7 +17,7 @@ use crate::output::log;
 
 /// The options of `status`, which select the release whose journal is printed.
 #[derive(Args, Debug)]
-pub struct StatusArguments {
+pub(crate) struct StatusArguments {
     /// Helm release name
     #[arg(value_name = "RELEASE", required_unless_present = "release")]
     name: Option<String>,
@@ -30,7 +30,7 @@ pub struct StatusArguments {
 }
 
 /// Prints the journal of each cluster of a release.
-pub fn status(arguments: &StatusArguments) -> Exit {
+pub(crate) fn status(arguments: &StatusArguments) -> Exit {
     run_command(async {
         let release = arguments
             .name

@@ -20,7 +20,7 @@ use crate::output::log;
 
 /// The options of `unlock`.
 #[derive(Args, Debug)]
-pub struct UnlockArguments {
+pub(crate) struct UnlockArguments {
     /// Helm release name
     #[arg(value_name = "RELEASE")]
     pub release: String,
@@ -58,7 +58,7 @@ impl From<Error> for UnlockError {
 }
 
 /// Marks a release as failed if a killed Helm client has left it pending.
-pub fn unlock(arguments: &UnlockArguments) -> Exit {
+pub(crate) fn unlock(arguments: &UnlockArguments) -> Exit {
     run_command(async {
         match try_unlock(arguments).await {
             Ok(text) => {

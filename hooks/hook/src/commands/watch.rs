@@ -17,7 +17,7 @@ use crate::output::log;
 
 /// The options of `watch`, which select the release whose operations are followed.
 #[derive(Args, Debug)]
-pub struct WatchArguments {
+pub(crate) struct WatchArguments {
     /// Helm release name
     #[arg(value_name = "RELEASE")]
     pub release: String,
@@ -35,7 +35,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 const SPACING_MILLISECONDS: Moment = 10_000;
 
 /// Follows the operations of a release.
-pub fn watch(arguments: &WatchArguments) -> Exit {
+pub(crate) fn watch(arguments: &WatchArguments) -> Exit {
     run_command(follow(arguments))
 }
 

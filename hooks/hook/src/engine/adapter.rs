@@ -13,7 +13,7 @@ use midships_engine::world::CommandFault;
 
 /// Executes the queries and commands of a family's steps. Every command ends within
 /// [`midships_client_kubernetes::TIMEOUT`].
-pub trait Adapter {
+pub(crate) trait Adapter {
     /// A read-only request of a step.
     type Query;
     /// The response to a query.
@@ -53,20 +53,20 @@ pub trait Adapter {
 }
 
 /// Refuses to stop a pod whose server still uses data files that were deleted from its volume.
-pub async fn deleted_files_refusal(client: &Client, name: &str) -> Option<Problem> {
+pub(crate) async fn deleted_files_refusal(client: &Client, name: &str) -> Option<Problem> {
     let pod = server_pod(client, name).await?;
     let risk = deleted_files::stop_risk(client, &pod).await??;
     Some(risk.refusal_of_restart(name))
 }
 
 /// Reads a StatefulSet's pod, if it exists and the API server responds.
-pub async fn server_pod(client: &Client, name: &str) -> Option<Pod> {
+pub(crate) async fn server_pod(client: &Client, name: &str) -> Option<Pod> {
     let selector = format!("statefulset.kubernetes.io/pod-name={name}");
     client.list::<Pod>(&selector).await.ok()?.pop()
 }
 
 /// The pods that one command removes.
-pub enum PodRemoval {
+pub(crate) enum PodRemoval {
     /// An evicted pod, which its StatefulSet recreates.
     Evicted(String),
     /// Pods that are deleted together with their StatefulSet.
@@ -75,10 +75,10 @@ pub enum PodRemoval {
 
 impl PodRemoval {
     /// The value for a command that removes no pod.
-    pub const NONE: Self = Self::Deleted(Vec::new());
+    pub(crate) const NONE: Self = Self::Deleted(Vec::new());
 
     /// Refuses an eviction while the pod's server still uses data files that were deleted.
-    pub async fn deleted_files_refusal(self, client: &Client) -> Option<Problem> {
+    pub(crate) async fn deleted_files_refusal(self, client: &Client) -> Option<Problem> {
         match self {
             Self::Evicted(pod) => deleted_files_refusal(client, &pod).await,
             Self::Deleted(_) => None,
@@ -86,7 +86,7 @@ impl PodRemoval {
     }
 
     /// The names of the pods.
-    pub fn pods(&self) -> &[String] {
+    pub(crate) fn pods(&self) -> &[String] {
         match self {
             Self::Evicted(pod) => std::slice::from_ref(pod),
             Self::Deleted(pods) => pods,
@@ -95,10 +95,10 @@ impl PodRemoval {
 }
 
 /// A list of operations, in order.
-pub type Operations<S> = Vec<Box<dyn Operation<Step = S>>>;
+pub(crate) type Operations<S> = Vec<Box<dyn Operation<Step = S>>>;
 
 /// The operations of one phase.
-pub struct PhaseOperations<S> {
+pub(crate) struct PhaseOperations<S> {
     /// The operations that reconcile the release.
     pub operations: Operations<S>,
     /// The lossless repairs that self-healing runs. Each plans nothing on a healthy release.
@@ -108,7 +108,7 @@ pub struct PhaseOperations<S> {
 }
 
 /// An error from a call to a server, which can be converted to the engine's fault types.
-pub trait ServerCallError {
+pub(crate) trait ServerCallError {
     /// Describes the error, for a message that already starts with the server's address.
     fn after_address(&self, address: &str) -> String;
 
@@ -156,7 +156,7 @@ impl ServerCallError for midships_client_rocketmq::CallError {
 }
 
 /// Evicts a pod that has passed its restart checks, unless its UID has changed since.
-pub async fn evict(client: &Client, name: &str, uid: &str) -> Result<(), CommandFault> {
+pub(crate) async fn evict(client: &Client, name: &str, uid: &str) -> Result<(), CommandFault> {
     let evict = kubernetes::Command::EvictPod {
         name: name.to_owned(),
         uid: uid.to_owned(),
@@ -166,7 +166,7 @@ pub async fn evict(client: &Client, name: &str, uid: &str) -> Result<(), Command
 
 /// An [`Adapter`] without queries or commands, for a run that executes no steps and needs only the
 /// lease, the journal and Events.
-pub struct NoOpAdapter;
+pub(crate) struct NoOpAdapter;
 
 impl Adapter for NoOpAdapter {
     type Query = Infallible;

@@ -8,10 +8,10 @@ use tokio::sync::watch;
 
 /// A spawned request whose result can be awaited repeatedly.
 #[derive(Clone, Debug)]
-pub struct BackgroundRequest<T>(watch::Receiver<Option<(Instant, T)>>);
+pub(crate) struct BackgroundRequest<T>(watch::Receiver<Option<(Instant, T)>>);
 
 impl<T: Clone + Send + Sync + 'static> BackgroundRequest<T> {
-    pub fn spawn(request: impl Future<Output = T> + Send + 'static) -> Self {
+    pub(crate) fn spawn(request: impl Future<Output = T> + Send + 'static) -> Self {
         let (sender, receiver) = watch::channel(None);
         tokio::spawn(Box::pin(async move {
             let result = request.await;
@@ -21,7 +21,7 @@ impl<T: Clone + Send + Sync + 'static> BackgroundRequest<T> {
     }
 
     /// The result, if it arrives within the engine's time limit.
-    pub async fn result(&mut self) -> Option<T> {
+    pub(crate) async fn result(&mut self) -> Option<T> {
         let limit = TIMEOUT.saturating_sub(Duration::from_millis(500));
         let finished = tokio::time::timeout(limit, self.0.wait_for(Option::is_some))
             .await
@@ -31,7 +31,7 @@ impl<T: Clone + Send + Sync + 'static> BackgroundRequest<T> {
     }
 
     /// The time since the result arrived.
-    pub fn age(&self) -> Option<Duration> {
+    pub(crate) fn age(&self) -> Option<Duration> {
         self.0
             .borrow()
             .as_ref()

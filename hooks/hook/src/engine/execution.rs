@@ -19,7 +19,7 @@ use crate::output::log;
 
 /// The settings with which a hook Job executes the operations of one phase.
 #[allow(clippy::struct_excessive_bools, reason = "they are independent")]
-pub struct PhaseExecution<'a> {
+pub(crate) struct PhaseExecution<'a> {
     /// The clock of this process.
     pub clock: Clock,
     /// The phase to run.
@@ -48,7 +48,7 @@ pub struct PhaseExecution<'a> {
 
 impl<'a> PhaseExecution<'a> {
     /// Creates an execution with all release-specific settings off.
-    pub fn new(clock: Clock, phase: Phase, tenure: Option<&'a LeaseKeeper>) -> Self {
+    pub(crate) fn new(clock: Clock, phase: Phase, tenure: Option<&'a LeaseKeeper>) -> Self {
         Self {
             clock,
             phase,
@@ -65,7 +65,7 @@ impl<'a> PhaseExecution<'a> {
     }
 
     /// Reconciles the release, or only repairs it in a scheduled run.
-    pub fn carry_out<F, S>(
+    pub(crate) fn carry_out<F, S>(
         &self,
         world: RealWorld<F>,
         work: &PhaseOperations<S>,
@@ -85,7 +85,7 @@ impl<'a> PhaseExecution<'a> {
 
     /// Runs `operations` under this Job's identity and lease, and converts their outcome to the
     /// Job's result.
-    pub fn supervise<F: Adapter>(
+    pub(crate) fn supervise<F: Adapter>(
         &self,
         mut world: RealWorld<F>,
         operations: impl FnOnce(&mut RealWorld<F>, &str) -> Result<Outcome, Interrupted>,

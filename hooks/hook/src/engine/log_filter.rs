@@ -13,12 +13,12 @@ const FIRST_INTERVAL: u64 = 10_000;
 const LONGEST_INTERVAL: u64 = 120_000;
 
 /// Whether the brief log was requested.
-pub fn is_brief() -> bool {
+pub(crate) fn is_brief() -> bool {
     std::env::var(VARIABLE).is_ok_and(|value| value == "brief")
 }
 
 /// Describes the wait in a report, without the elapsed time. Returns `None` for other reports.
-pub fn wait_of(report: &ProgressMessage) -> Option<String> {
+pub(crate) fn wait_of(report: &ProgressMessage) -> Option<String> {
     match report {
         ProgressMessage::LeaseHeld { holder, .. } => Some(holder.clone()),
         ProgressMessage::SurveyWaiting { why, .. } | ProgressMessage::StepFault { why, .. } => {
@@ -37,7 +37,7 @@ pub fn wait_of(report: &ProgressMessage) -> Option<String> {
 /// Decides which progress reports are logged. It remembers the last logged wait, so that an
 /// unchanged wait is logged less often.
 #[derive(Debug)]
-pub struct LogFilter {
+pub(crate) struct LogFilter {
     is_brief: bool,
     last: Option<(String, Moment)>,
     interval: u64,
@@ -45,7 +45,7 @@ pub struct LogFilter {
 
 impl LogFilter {
     /// A filter for the brief or the full log.
-    pub fn new(is_brief: bool) -> Self {
+    pub(crate) fn new(is_brief: bool) -> Self {
         Self {
             is_brief,
             last: None,
@@ -54,7 +54,7 @@ impl LogFilter {
     }
 
     /// Whether to log this report.
-    pub fn admits(&mut self, report: &ProgressMessage, now: Moment) -> bool {
+    pub(crate) fn admits(&mut self, report: &ProgressMessage, now: Moment) -> bool {
         let is_of_step = matches!(
             report,
             ProgressMessage::StepWaiting { .. } | ProgressMessage::StepFault { .. }

@@ -31,7 +31,7 @@ const LINES: u32 = 1_000;
 const BYTES: u32 = 1 << 20;
 
 /// The pods that a change evicts or deletes.
-pub fn pods_removed_by(change: &WorkloadChange) -> PodRemoval {
+pub(crate) fn pods_removed_by(change: &WorkloadChange) -> PodRemoval {
     match change {
         WorkloadChange::Evict(pod) => PodRemoval::Evicted(pod.name.clone()),
         WorkloadChange::DeleteSet(set) => PodRemoval::Deleted(
@@ -44,14 +44,14 @@ pub fn pods_removed_by(change: &WorkloadChange) -> PodRemoval {
 }
 
 /// The logs of one pod: for each, the container, whether it is the previous log, and the text.
-pub struct CapturedLogs {
+pub(crate) struct CapturedLogs {
     pod: String,
     logs: Vec<(String, bool, String)>,
 }
 
 /// Saves the logs of one release.
 #[derive(Debug)]
-pub struct LogSaver {
+pub(crate) struct LogSaver {
     full_name: String,
     redactor: Redactor,
 }
@@ -59,7 +59,7 @@ pub struct LogSaver {
 impl LogSaver {
     /// Creates a log saver that masks the credentials mounted in the directory `credentials`. They
     /// are read from files, because a Job may not read Secrets through the API.
-    pub fn new(full_name: &str, credentials: Option<&Path>) -> Self {
+    pub(crate) fn new(full_name: &str, credentials: Option<&Path>) -> Self {
         let mut redactor = Redactor::default();
         let files = credentials.and_then(|directory| fs::read_dir(directory).ok());
         for file in files.into_iter().flatten().flatten() {
@@ -76,7 +76,7 @@ impl LogSaver {
     }
 
     /// Reads the logs of pods that are about to be evicted or deleted.
-    pub async fn capture(client: &Client, pods: &[String]) -> Vec<CapturedLogs> {
+    pub(crate) async fn capture(client: &Client, pods: &[String]) -> Vec<CapturedLogs> {
         let deadline = Instant::now() + READ_TIMEOUT;
         let read = pods.iter().map(async |pod| {
             let logs = timeout_at(deadline, read(client, pod)).await;
@@ -95,7 +95,7 @@ impl LogSaver {
 
     /// Stores the captured logs. Call it after the command, so that it adds no delay between a
     /// step's checks and the eviction.
-    pub async fn store(&self, client: &Client, captured: Vec<CapturedLogs>) {
+    pub(crate) async fn store(&self, client: &Client, captured: Vec<CapturedLogs>) {
         if captured.is_empty() {
             return;
         }

@@ -20,7 +20,7 @@ use super::adapter::{Adapter, PodRemoval, evict};
 use crate::output::log::format_problem;
 
 /// A family's queries and commands for switchover and rebuild.
-pub trait ReplicaGroupClient {
+pub(crate) trait ReplicaGroupClient {
     /// The release's groups, with only the names of their pods.
     fn groups(&self) -> Vec<ReplicationGroup>;
 
@@ -63,7 +63,7 @@ pub trait ReplicaGroupClient {
 }
 
 /// Returns the fault for an order that was not executed.
-pub fn declined(pod: &str, why: impl std::fmt::Display) -> CommandFault {
+pub(crate) fn declined(pod: &str, why: impl std::fmt::Display) -> CommandFault {
     CommandFault::Declined(RequestFailure {
         object: format!("pod {pod}"),
         why: format!("{why}"),
@@ -71,7 +71,7 @@ pub fn declined(pod: &str, why: impl std::fmt::Display) -> CommandFault {
 }
 
 /// The engine adapter for switchover and rebuild in one release.
-pub struct SwitchoverAndRebuildAdapter {
+pub(crate) struct SwitchoverAndRebuildAdapter {
     /// The release's full name.
     pub cluster: String,
     /// The family's access to the release's servers.
@@ -89,15 +89,15 @@ pub struct SwitchoverAndRebuildAdapter {
 
 /// For each pod, the time that [`unbroken_since`] returned when the pod's whole group was last seen
 /// in sync. If that time is still the same, the pod has lost no data since.
-pub type InSyncRecord = BTreeMap<String, Moment>;
+pub(crate) type InSyncRecord = BTreeMap<String, Moment>;
 
 /// The time since which a server has provably lost no data in a restart.
-pub fn unbroken_since(member: &GroupMember) -> Option<Moment> {
+pub(crate) fn unbroken_since(member: &GroupMember) -> Option<Moment> {
     member.intact_since.or(member.ready_since)
 }
 
 /// Whether a member has kept all its data since its group was seen in sync.
-pub fn was_seen(in_sync: &InSyncRecord, member: &GroupMember) -> bool {
+pub(crate) fn was_seen(in_sync: &InSyncRecord, member: &GroupMember) -> bool {
     unbroken_since(member).is_some_and(|start| in_sync.get(&member.pod) == Some(&start))
 }
 
@@ -139,7 +139,7 @@ fn describe_pod(member: &mut GroupMember, pod: &Pod) {
 
 impl SwitchoverAndRebuildAdapter {
     /// Fills in the members of these groups from their pods and PVCs.
-    pub async fn read_objects(
+    pub(crate) async fn read_objects(
         client: &Client,
         cluster: &str,
         groups: &mut [ReplicationGroup],

@@ -1,15 +1,15 @@
 //! Connects the step engine to Kubernetes and to a family's servers.
 
-pub mod adapter;
-pub mod background;
-pub mod execution;
+pub(crate) mod adapter;
+pub(crate) mod background;
+pub(crate) mod execution;
 mod log_filter;
-pub mod log_saver;
-pub mod members;
+pub(crate) mod log_saver;
+pub(crate) mod members;
 mod preview;
-pub mod reporter;
-pub mod session;
-pub mod stall;
-pub mod succession;
-pub mod tenure;
-pub mod world;
+pub(crate) mod reporter;
+pub(crate) mod session;
+pub(crate) mod stall;
+pub(crate) mod succession;
+pub(crate) mod tenure;
+pub(crate) mod world;

@@ -11,7 +11,7 @@ use crate::output::exit::Exit;
 use crate::output::log::{self, format_problem};
 
 /// Prints what the operations would do.
-pub fn print<F, S>(
+pub(crate) fn print<F, S>(
     world: &mut RealWorld<F>,
     operations: impl Iterator<Item = Box<dyn Operation<Step = S>>>,
 ) -> Exit

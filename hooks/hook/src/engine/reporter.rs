@@ -13,7 +13,7 @@ use crate::input::desired::is_offline;
 use crate::output::log;
 
 /// The advice to print when a sync is blocked and has to be terminated in Argo CD.
-pub const SYNC_ADVICE: &str = "Argo CD applies no new commit during a sync, and can wait for unhealthy pods indefinitely. End it with \
+pub(crate) const SYNC_ADVICE: &str = "Argo CD applies no new commit during a sync, and can wait for unhealthy pods indefinitely. End it with \
                                `argocd app terminate-op APP`, or set controller.sync.timeout.seconds in argocd-cmd-params-cm";
 
 /// The interval in milliseconds between two diagnoses of why pods do not start. The first diagnosis
@@ -22,7 +22,7 @@ const DIAGNOSIS_INTERVAL: u64 = 8_000;
 
 /// The log and the Events of one run.
 #[derive(Debug)]
-pub struct ProgressReporter {
+pub(crate) struct ProgressReporter {
     identity: String,
     /// The cluster whose pods are diagnosed. A topic transfer has none.
     cluster: Option<String>,
@@ -40,7 +40,7 @@ pub struct ProgressReporter {
 
 impl ProgressReporter {
     /// A reporter for the run with this identity.
-    pub fn new(identity: String, cluster: Option<String>) -> Self {
+    pub(crate) fn new(identity: String, cluster: Option<String>) -> Self {
         Self {
             identity,
             cluster,
@@ -55,22 +55,22 @@ impl ProgressReporter {
     }
 
     /// Starts to track servers that cannot start.
-    pub fn watch_stalls(&mut self) {
+    pub(crate) fn watch_stalls(&mut self) {
         self.stall = Some(StallDetector::default());
     }
 
     /// The server that has been unable to start for too long.
-    pub fn stalled(&self) -> Option<&Problem> {
+    pub(crate) fn stalled(&self) -> Option<&Problem> {
         self.stalled.as_ref()
     }
 
     /// The result of the last diagnosis.
-    pub fn findings(&self) -> &[PodStartProblem] {
+    pub(crate) fn findings(&self) -> &[PodStartProblem] {
         &self.findings
     }
 
     /// Logs a report and creates its Event, if it has one.
-    pub async fn report(
+    pub(crate) async fn report(
         &mut self,
         store: &JournalAndLeaseStore,
         report: &ProgressMessage,
@@ -152,7 +152,7 @@ impl ProgressReporter {
     }
 
     /// Creates an Event. A failure is only logged.
-    pub async fn event(
+    pub(crate) async fn event(
         &self,
         store: &JournalAndLeaseStore,
         reason: Reason,

@@ -12,7 +12,7 @@ use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 
 /// A release whose operations are ready to run.
-pub trait ReleaseSession {
+pub(crate) trait ReleaseSession {
     /// Runs one phase.
     fn run(self: Box<Self>, execution: &PhaseExecution<'_>) -> Result<(), Failure>;
 

@@ -15,11 +15,11 @@ const LIMIT_SECONDS: u64 = 60;
 
 /// Tracks how long one server has been unable to start.
 #[derive(Debug, Default)]
-pub struct StallDetector(Option<(String, Moment)>);
+pub(crate) struct StallDetector(Option<(String, Moment)>);
 
 impl StallDetector {
     /// Takes the latest diagnosis, and returns the problem once it has lasted too long.
-    pub async fn observe(
+    pub(crate) async fn observe(
         &mut self,
         client: &Client,
         cluster: &str,
@@ -51,7 +51,7 @@ impl StallDetector {
 /// Whether a finding needs a change by the user. Volumes that are being provisioned or attached,
 /// and nodes that are down, can recover on their own. So can a container that has exited once,
 /// whose reason stays `Error` during its second start.
-pub fn needs_a_fix(
+pub(crate) fn needs_a_fix(
     PodStartProblem {
         reason, message, ..
     }: &PodStartProblem,

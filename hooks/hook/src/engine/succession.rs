@@ -22,9 +22,9 @@ const UPGRADE_PREPARED: &str = "upgradePreparedMilliseconds";
 const YIELDING_EPOCH: &str = "yieldingEpoch";
 
 /// Lease key: the creation time of the last pre-upgrade Job that was refused.
-pub const UPGRADE_REFUSED: &str = "upgradeRefusedMilliseconds";
+pub(crate) const UPGRADE_REFUSED: &str = "upgradeRefusedMilliseconds";
 /// Lease key: a digest of the values from before the last change of values.
-pub const REPLACED_VALUES: &str = "replacedValues";
+pub(crate) const REPLACED_VALUES: &str = "replacedValues";
 
 const MINUTE: u64 = 60_000;
 /// Jobs created within this many milliseconds belong to one revision, because `kubectl apply`
@@ -39,7 +39,7 @@ const LONGEST_DELAY: u64 = 366 * 24 * 60 * MINUTE;
 
 /// The event that created a Job.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum JobTrigger {
+pub(crate) enum JobTrigger {
     /// Helm's pre-upgrade or pre-rollback hook.
     PreUpgrade,
     /// Helm's post-install, post-upgrade or post-rollback hook. A Job that the console starts has
@@ -69,14 +69,14 @@ impl JobTrigger {
     }
 
     /// Whether Helm may be waiting for the Job.
-    pub fn is_hook(self) -> bool {
+    pub(crate) fn is_hook(self) -> bool {
         matches!(self, Self::PreUpgrade | Self::PostUpgrade)
     }
 }
 
 /// The state that earlier Jobs have recorded in extra keys of the lease.
 #[derive(Debug, Default)]
-pub struct UpgradeStateInLease {
+pub(crate) struct UpgradeStateInLease {
     upgrade_started: Moment,
     /// Whether the last upgrade was refused, so that it supersedes no Job.
     is_refused: bool,
@@ -87,13 +87,13 @@ pub struct UpgradeStateInLease {
 
 impl UpgradeStateInLease {
     /// Parses the state that earlier Jobs recorded in the lease that `store` has read.
-    pub fn of(store: &JournalAndLeaseStore) -> Self {
+    pub(crate) fn of(store: &JournalAndLeaseStore) -> Self {
         Self::read(|key| store.lease_mark(key))
     }
 
     /// Parses the state that earlier Jobs recorded in the lease. `key` looks up one key of the
     /// lease.
-    pub fn read<'a>(key: impl Fn(&str) -> Option<&'a str>) -> Self {
+    pub(crate) fn read<'a>(key: impl Fn(&str) -> Option<&'a str>) -> Self {
         let number = |name| key(name)?.parse().ok();
         let upgrade_started = number(UPGRADE_STARTED).unwrap_or(0);
         Self {
@@ -110,7 +110,7 @@ impl UpgradeStateInLease {
 
 /// The facts that rank this Job among the Jobs that compete for its release's lease.
 #[derive(Clone, Debug)]
-pub struct JobRank {
+pub(crate) struct JobRank {
     /// The event that created this Job.
     pub trigger: JobTrigger,
     full_name: String,
@@ -127,7 +127,7 @@ pub struct JobRank {
 
 impl JobRank {
     /// Describes a Job whose trigger is not derived from its name, such as a backup.
-    pub fn new(trigger: JobTrigger, full_name: &str, created: Moment) -> Self {
+    pub(crate) fn new(trigger: JobTrigger, full_name: &str, created: Moment) -> Self {
         Self {
             trigger,
             full_name: full_name.to_owned(),
@@ -143,7 +143,7 @@ impl JobRank {
     /// # Errors
     ///
     /// Fails if the Job cannot be read.
-    pub async fn discover(
+    pub(crate) async fn discover(
         client: &Client,
         full_name: &str,
         now: Moment,
@@ -170,7 +170,7 @@ impl JobRank {
     }
 
     /// Returns the start time of the last upgrade, if it began after this Job and was refused.
-    pub fn refusal_since_start(&self, marks: &UpgradeStateInLease) -> Option<Moment> {
+    pub(crate) fn refusal_since_start(&self, marks: &UpgradeStateInLease) -> Option<Moment> {
         let is_later = marks.upgrade_started + SAME_REVISION >= self.created;
         (marks.is_refused && is_later && self.trigger != JobTrigger::PreUpgrade)
             .then_some(marks.upgrade_started)
@@ -178,7 +178,7 @@ impl JobRank {
 
     /// Whether a Job that outranks this one is unfinished. It need not have a pod yet:
     /// under a `ResourceQuota`, it may be waiting for the share that this Job uses.
-    pub async fn has_successor(&self, client: &Client) -> bool {
+    pub(crate) async fn has_successor(&self, client: &Client) -> bool {
         let active = async |phase: &str| {
             let job = client.job(&format!("{}-{phase}", self.full_name)).await;
             job.ok().flatten().filter(|job| job.is_unfinished)
@@ -198,7 +198,7 @@ impl JobRank {
     }
 
     /// Ranks this Job against the lease that `store` has just read.
-    pub async fn priority(
+    pub(crate) async fn priority(
         &self,
         store: &JournalAndLeaseStore,
         lease: &LeaseRecord,
@@ -212,7 +212,7 @@ impl JobRank {
 
     /// How many more milliseconds this Job must wait for a deployment tool that is between its
     /// pre-upgrade and post-upgrade hooks.
-    pub fn apply_time_left(&self, marks: &UpgradeStateInLease, now: Moment) -> Option<u64> {
+    pub(crate) fn apply_time_left(&self, marks: &UpgradeStateInLease, now: Moment) -> Option<u64> {
         let limit = match self.trigger {
             JobTrigger::Schedule => LONGEST_APPLY,
             JobTrigger::Manual
@@ -229,7 +229,7 @@ impl JobRank {
 
     /// Decides this Job's priority for the lease, from the state that earlier Jobs have recorded in
     /// it.
-    pub fn rank(
+    pub(crate) fn rank(
         &self,
         marks: &UpgradeStateInLease,
         lease: &LeaseRecord,
@@ -255,7 +255,7 @@ impl JobRank {
     }
 
     /// The keys with which this Job records itself in the lease. `has_succeeded` is true in the last write of a successful run.
-    pub fn marks(
+    pub(crate) fn marks(
         &self,
         epoch: u64,
         has_succeeded: bool,
@@ -288,7 +288,7 @@ impl JobRank {
     }
 
     /// Records this Job in the next write of the lease.
-    pub fn mark(
+    pub(crate) fn mark(
         &self,
         store: &mut JournalAndLeaseStore,
         epoch: u64,

@@ -26,7 +26,7 @@ const WRITE_ATTEMPTS: usize = 3;
 
 /// The state of the lease from the view of one run.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum LeaseOwnership {
+pub(crate) enum LeaseOwnership {
     /// The run waits for the lease, and reads the release afterwards.
     Queued,
     /// The run has read the release under this epoch. It takes the lease only if it has work and no
@@ -40,7 +40,7 @@ pub enum LeaseOwnership {
 
 impl LeaseOwnership {
     /// Whether another run may have changed the release since this one read it.
-    pub fn is_broken(self, lease: &LeaseRecord, identity: &str) -> bool {
+    pub(crate) fn is_broken(self, lease: &LeaseRecord, identity: &str) -> bool {
         match self {
             Self::Queued => false,
             Self::Optional(epoch) => lease.epoch != epoch,
@@ -70,7 +70,7 @@ struct LeaseKeeperState {
 
 /// Holds and renews the release's lease across all stages of one run.
 #[derive(Clone, Debug)]
-pub struct LeaseKeeper(Arc<Mutex<LeaseKeeperState>>);
+pub(crate) struct LeaseKeeper(Arc<Mutex<LeaseKeeperState>>);
 
 impl LeaseKeeperState {
     /// Renews or releases the lease, if this run still has it.
@@ -141,7 +141,11 @@ impl LeaseKeeperState {
 
 impl LeaseKeeper {
     /// Reads the lease without taking it. Returns `None` if it does not exist, as before an install.
-    pub fn open(clock: Clock, namespace: &str, full_name: &str) -> Result<Option<Self>, Failure> {
+    pub(crate) fn open(
+        clock: Clock,
+        namespace: &str,
+        full_name: &str,
+    ) -> Result<Option<Self>, Failure> {
         let runtime = runtime().map_err(Failure::Crash)?;
         let mut store = JournalAndLeaseStore::new(
             runtime.block_on(Client::connect(Some(namespace)))?,
@@ -184,32 +188,32 @@ impl LeaseKeeper {
     }
 
     /// The name under which every stage holds the lease.
-    pub fn identity(&self) -> String {
+    pub(crate) fn identity(&self) -> String {
         self.state().identity.clone()
     }
 
     /// Whether the run holds the lease, waits for it, or has ended its hold.
-    pub fn hold(&self) -> LeaseOwnership {
+    pub(crate) fn hold(&self) -> LeaseOwnership {
         self.state().hold
     }
 
     /// Makes the run wait for the lease, even if other runs take it first.
-    pub fn queue(&self) {
+    pub(crate) fn queue(&self) {
         self.state().hold = LeaseOwnership::Queued;
     }
 
     /// This Job's rank among the Jobs that compete for the lease.
-    pub fn succession(&self) -> Option<JobRank> {
+    pub(crate) fn succession(&self) -> Option<JobRank> {
         self.state().succession.clone()
     }
 
     /// Updates this Job's rank after more is known about the release.
-    pub fn set_succession(&self, succession: Option<JobRank>) {
+    pub(crate) fn set_succession(&self, succession: Option<JobRank>) {
         self.state().succession = succession;
     }
 
     /// Runs the engine's write of the lease, and leaves renewals to the engine until [`Self::take_back`].
-    pub fn lend(
+    pub(crate) fn lend(
         &self,
         write: impl FnOnce() -> Result<LeaseRecord, StoreFault>,
     ) -> Result<LeaseRecord, StoreFault> {
@@ -229,7 +233,7 @@ impl LeaseKeeper {
     }
 
     /// Resumes the renewals after an operation.
-    pub fn take_back(&self, is_interrupted: bool) {
+    pub(crate) fn take_back(&self, is_interrupted: bool) {
         let mut state = self.state();
         if std::mem::take(&mut state.is_lent) {
             // Assume that the lease is held, even if the engine's last write got no response: the
@@ -242,12 +246,12 @@ impl LeaseKeeper {
 
     /// Reads the lease again, and returns the state that earlier Jobs have recorded in its extra
     /// keys.
-    pub fn marks(&self) -> UpgradeStateInLease {
+    pub(crate) fn marks(&self) -> UpgradeStateInLease {
         self.read(UpgradeStateInLease::of)
     }
 
     /// Reads the lease again, and returns one of its extra keys unless that is empty.
-    pub fn mark(&self, key: &str) -> Option<String> {
+    pub(crate) fn mark(&self, key: &str) -> Option<String> {
         self.read(|store| {
             store
                 .lease_mark(key)
@@ -264,7 +268,7 @@ impl LeaseKeeper {
     }
 
     /// Sets an extra key of the lease, if the run holds it.
-    pub fn set_mark(&self, key: &str, value: &str) {
+    pub(crate) fn set_mark(&self, key: &str, value: &str) {
         let mut state = self.state();
         if state.store.lease_mark(key).unwrap_or_default() != value {
             state.store.mark_lease(key, value.to_owned());
@@ -274,7 +278,7 @@ impl LeaseKeeper {
 
     /// Like [`Self::set_mark`], but also writes if this run has not taken the lease and the lease
     /// is free. A failed write is ignored.
-    pub fn leave_mark(&self, key: &str, value: &str) {
+    pub(crate) fn leave_mark(&self, key: &str, value: &str) {
         self.set_mark(key, value);
         let LeaseKeeperState {
             runtime,
@@ -288,7 +292,7 @@ impl LeaseKeeper {
     }
 
     /// Releases the lease. After a successful pre-upgrade Job, it records that Helm is applying the revision.
-    pub fn end(&self, has_succeeded: bool) {
+    pub(crate) fn end(&self, has_succeeded: bool) {
         let mut state = self.state();
         state.write(false, has_succeeded);
         state.hold = LeaseOwnership::Ended;

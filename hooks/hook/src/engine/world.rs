@@ -35,7 +35,7 @@ const SHORT_POLL: u64 = 250;
 
 /// The engine's [`RunnerIo`] for a Job in a real cluster. `F` is the family's [`Adapter`].
 #[derive(Debug)]
-pub struct RealWorld<F> {
+pub(crate) struct RealWorld<F> {
     runtime: Runtime,
     clock: Clock,
     store: JournalAndLeaseStore,
@@ -71,7 +71,7 @@ pub struct RealWorld<F> {
 
 impl<F: Adapter> RealWorld<F> {
     /// Connects to Kubernetes for one run. `store` selects the journal and the lease. Call it outside any async runtime.
-    pub fn connect(
+    pub(crate) fn connect(
         clock: Clock,
         namespace: &str,
         store: impl FnOnce(Client) -> JournalAndLeaseStore,
@@ -103,13 +103,13 @@ impl<F: Adapter> RealWorld<F> {
 
     /// Shares the lease that `tenure` holds across the run's stages, instead of taking it
     /// separately. Call it before [`Self::join`].
-    pub fn continue_tenure(&mut self, tenure: &LeaseKeeper) {
+    pub(crate) fn continue_tenure(&mut self, tenure: &LeaseKeeper) {
         (self.identity, self.tenure) = (tenure.identity(), Some(tenure.clone()));
     }
 
     /// Names the release's cluster, so that its pods are diagnosed and this Job is ranked against
     /// its other Jobs.
-    pub fn join(&mut self, cluster: &str, succession: Option<JobRank>, ends_on_stall: bool) {
+    pub(crate) fn join(&mut self, cluster: &str, succession: Option<JobRank>, ends_on_stall: bool) {
         self.reporter = ProgressReporter::new(self.identity.clone(), Some(cluster.to_owned()));
         self.succession = succession;
         if ends_on_stall {
@@ -118,38 +118,38 @@ impl<F: Adapter> RealWorld<F> {
     }
 
     /// The problem of a server that has been unable to start for so long that the run has ended.
-    pub fn stalled(&self) -> Option<&Problem> {
+    pub(crate) fn stalled(&self) -> Option<&Problem> {
         self.reporter.stalled()
     }
 
     /// Ranks this Job among the others, without diagnosing pods.
-    pub fn rank(&mut self, succession: JobRank) {
+    pub(crate) fn rank(&mut self, succession: JobRank) {
         self.succession = Some(succession);
     }
 
     /// Why pods did not start, as of the last wait or failure.
-    pub fn findings(&self) -> &[PodStartProblem] {
+    pub(crate) fn findings(&self) -> &[PodStartProblem] {
         self.reporter.findings()
     }
 
     /// The unique name under which this run holds the lease.
-    pub fn identity(&self) -> &str {
+    pub(crate) fn identity(&self) -> &str {
         &self.identity
     }
 
     /// Suppresses reports and Events, and interrupts planning that would wait.
-    pub fn glance(&mut self) {
+    pub(crate) fn glance(&mut self) {
         self.glance = true;
     }
 
     /// The time since the run started.
-    pub fn elapsed(&self) -> Duration {
+    pub(crate) fn elapsed(&self) -> Duration {
         self.clock.elapsed()
     }
 
     /// Releases the lease after a signal, so that the next run need not wait for it to expire. This
     /// is safe because every command was awaited, so none is in flight.
-    pub fn leave(&mut self) {
+    pub(crate) fn leave(&mut self) {
         if self.stopped.is_none() || self.tenure.is_some() {
             return;
         }

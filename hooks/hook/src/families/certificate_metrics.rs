@@ -18,7 +18,7 @@ const LIFETIME: &str = "midships_certificate_lifetime_seconds";
 
 /// The subcommand of the exporter.
 #[derive(Debug, Subcommand)]
-pub enum ExporterCommand {
+pub(crate) enum ExporterCommand {
     /// Serve the expiry times of a mounted TLS Secret as Prometheus metrics.
     #[command(hide = true)]
     CertificateMetrics {

@@ -12,7 +12,7 @@ const USUAL_REACH: u64 = 10;
 
 /// One count of stored items, such as keys or queues, read from a running server.
 #[derive(Clone, Debug, Default)]
-pub struct DataCount {
+pub(crate) struct DataCount {
     /// The plural name of the counted items, with their location. It is the key under which a stop
     /// stores the count, so if it is reworded, the next start skips the comparison.
     pub name: String,
@@ -27,7 +27,7 @@ pub struct DataCount {
 impl DataCount {
     /// A count of items that only an administrator removes, so it needs no allowance for removals
     /// by clients.
-    pub fn exact(name: String, value: u64) -> Self {
+    pub(crate) fn exact(name: String, value: u64) -> Self {
         Self {
             name,
             value,
@@ -37,7 +37,7 @@ impl DataCount {
 
     /// A lower bound on the value at the stop, if clients keep removing items at their rate since
     /// the `earlier` reading or since the server's start.
-    pub fn floor(&self, earlier: &Self, interval: Duration) -> u64 {
+    pub(crate) fn floor(&self, earlier: &Self, interval: Duration) -> u64 {
         let until_stop = |amount: u64, seconds: u64| amount * UNTIL_STOP / seconds.max(1);
         let recent = self.removals.saturating_sub(earlier.removals) * USUAL_REACH
             + earlier.value.saturating_sub(self.value);
@@ -48,7 +48,7 @@ impl DataCount {
 
     /// Whether the server must have started with fewer than `floor` items, even allowing for all
     /// that clients may have removed since.
-    pub fn is_below(&self, floor: u64) -> bool {
+    pub(crate) fn is_below(&self, floor: u64) -> bool {
         self.value.saturating_add(self.most_removed) < floor
     }
 }

@@ -9,7 +9,7 @@ const NAMED: usize = 20;
 
 /// Objects and settings that only the replaced revision declares, and that no operation removes.
 #[derive(Debug, Default)]
-pub struct RollbackLeftovers {
+pub(crate) struct RollbackLeftovers {
     /// A description of each leftover.
     pub kept: Vec<String>,
     /// The error that refuses the rollback, if a setting that it leaves on the servers would keep
@@ -19,7 +19,7 @@ pub struct RollbackLeftovers {
 
 impl RollbackLeftovers {
     /// A warning that lists the leftovers, if there are any.
-    pub fn warning(&self) -> Option<String> {
+    pub(crate) fn warning(&self) -> Option<String> {
         let named = self.kept.get(..NAMED).unwrap_or(&self.kept).join("; ");
         let rest = if self.kept.len() > NAMED {
             "; and more"
@@ -32,13 +32,13 @@ impl RollbackLeftovers {
 }
 
 /// The name of a list entry.
-pub fn name(entry: &Value) -> &str {
+pub(crate) fn name(entry: &Value) -> &str {
     entry["name"].as_str().unwrap_or_default()
 }
 
 /// For a list in the values that has changed, pairs each old entry with the new entry of the same
 /// name and virtual host. The new entry is null if it was removed.
-pub fn entries<'a>(changes: &'a [FieldChange], path: &str) -> Vec<(&'a Value, &'a Value)> {
+pub(crate) fn entries<'a>(changes: &'a [FieldChange], path: &str) -> Vec<(&'a Value, &'a Value)> {
     let id = |entry: &'a Value| (name(entry), entry["vhost"].as_str().unwrap_or("/"));
     let items = |list: &'a Value| list.as_array().into_iter().flatten();
     let pairs = changes
@@ -54,7 +54,7 @@ pub fn entries<'a>(changes: &'a [FieldChange], path: &str) -> Vec<(&'a Value, &'
 }
 
 #[cfg(test)]
-pub fn change(path: &str, old: Value, new: Value) -> FieldChange {
+pub(crate) fn change(path: &str, old: Value, new: Value) -> FieldChange {
     FieldChange {
         path: path.to_owned(),
         title: String::new(),

@@ -1,12 +1,12 @@
 //! The family registry. A new family is one module here and one entry in [`FAMILIES`].
 
 mod certificate_metrics;
-pub mod counts;
-pub mod leftovers;
+pub(crate) mod counts;
+pub(crate) mod leftovers;
 mod rabbitmq;
-pub mod redis;
-pub mod registration;
-pub mod rocketmq;
+pub(crate) mod redis;
+pub(crate) mod registration;
+pub(crate) mod rocketmq;
 #[cfg(test)]
 mod secret_tests;
 
@@ -38,25 +38,25 @@ fn charts() -> impl Iterator<Item = &'static Chart> {
 }
 
 /// The chart with this name.
-pub fn chart(name: &str) -> Option<&'static Chart> {
+pub(crate) fn chart(name: &str) -> Option<&'static Chart> {
     charts().find(|chart| chart.name == name)
 }
 
 /// Validates a desired state with the model of its chart.
-pub fn release(file: &DesiredFile) -> Result<Box<dyn Release>, desired::Error> {
+pub(crate) fn release(file: &DesiredFile) -> Result<Box<dyn Release>, desired::Error> {
     let chart = chart(file.chart())
         .ok_or_else(|| file.unknown_chart(charts().map(|chart| chart.name).collect()))?;
     (chart.read)(file)
 }
 
 /// The desired state of a cluster chart with untyped values. `None` for an operation chart.
-pub fn cluster(file: &DesiredFile) -> Option<DesiredRelease<Value>> {
+pub(crate) fn cluster(file: &DesiredFile) -> Option<DesiredRelease<Value>> {
     chart(file.chart()).filter(|chart| chart.is_cluster)?;
     Some(file.desired.clone())
 }
 
 /// Runs a task that a user has requested, such as a resend of dead letters.
-pub fn run_task(source: &JobInput, request: &str) -> Exit {
+pub(crate) fn run_task(source: &JobInput, request: &str) -> Exit {
     let run = || {
         let file = DesiredFile::read(&source.desired)?;
         let family = FAMILIES
@@ -74,7 +74,7 @@ pub fn run_task(source: &JobInput, request: &str) -> Exit {
 }
 
 /// The user's credentials Secret in a chart's values, if they name one.
-pub fn secret(chart: &str, values: &Value) -> Option<SecretReference> {
+pub(crate) fn secret(chart: &str, values: &Value) -> Option<SecretReference> {
     let family = FAMILIES
         .iter()
         .find(|family| family.charts.iter().any(|own| own.name == chart))?;
@@ -82,12 +82,12 @@ pub fn secret(chart: &str, values: &Value) -> Option<SecretReference> {
 }
 
 /// Adds the subcommands of each family.
-pub fn add_commands(program: Command) -> Command {
+pub(crate) fn add_commands(program: Command) -> Command {
     commands().fold(program, |program, commands| (commands.add)(program))
 }
 
 /// Runs the parsed subcommand if it belongs to a family.
-pub fn dispatch(matches: &ArgMatches) -> Option<Result<Exit, clap::Error>> {
+pub(crate) fn dispatch(matches: &ArgMatches) -> Option<Result<Exit, clap::Error>> {
     let name = matches.subcommand_name()?;
     let commands = commands().find(|commands| (commands.has)(name))?;
     Some((commands.run)(matches))

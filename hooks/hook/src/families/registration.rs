@@ -40,7 +40,7 @@ use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 
 /// One entry of the family registry.
-pub struct ProductFamily {
+pub(crate) struct ProductFamily {
     /// The charts whose Jobs run the hook.
     pub charts: &'static [Chart],
     /// Finds the user's credentials Secret in the values of a cluster chart.
@@ -56,7 +56,7 @@ type TaskRunner = fn(&JobInput, &str) -> Result<(), Failure>;
 type ReleaseReader = fn(&DesiredFile) -> Result<Box<dyn Release>, desired::Error>;
 
 /// A chart of a family.
-pub struct Chart {
+pub(crate) struct Chart {
     /// The chart name in `desired.json`.
     pub name: &'static str,
     /// Whether its releases have servers of their own.
@@ -75,7 +75,7 @@ pub struct Chart {
 
 /// A switch, or a confirmation text, that allows deleting data.
 #[derive(Debug)]
-pub struct DataLossOptInField {
+pub(crate) struct DataLossOptInField {
     /// The field's dotted path in the values.
     pub path: &'static str,
     /// Whether the field allows a scale-in to delete data.
@@ -90,7 +90,7 @@ pub struct DataLossOptInField {
 
 impl DataLossOptInField {
     /// A field that allows deleting data only in a scale-in.
-    pub const fn for_scale_in(path: &'static str) -> Self {
+    pub(crate) const fn for_scale_in(path: &'static str) -> Self {
         Self {
             path,
             covers_scale_in: true,
@@ -100,7 +100,7 @@ impl DataLossOptInField {
     }
 
     /// A field that allows giving up data only after the loss of a volume.
-    pub const fn for_loss(path: &'static str) -> Self {
+    pub(crate) const fn for_loss(path: &'static str) -> Self {
         Self {
             path,
             covers_scale_in: false,
@@ -110,12 +110,12 @@ impl DataLossOptInField {
     }
 
     /// The field's JSON pointer in the values.
-    pub fn pointer(&self) -> String {
+    pub(crate) fn pointer(&self) -> String {
         format!("/{}", self.path.replace('.', "/"))
     }
 
     /// The field's value, unless it is false or empty.
-    pub fn setting<'a>(&self, values: &'a Value) -> Option<&'a Value> {
+    pub(crate) fn setting<'a>(&self, values: &'a Value) -> Option<&'a Value> {
         values
             .pointer(&self.pointer())
             .filter(|value| **value == true || value.as_str().is_some_and(|text| !text.is_empty()))
@@ -124,7 +124,7 @@ impl DataLossOptInField {
 
 impl Chart {
     /// A chart that installs servers.
-    pub const fn cluster<V: ChartValues>(read: ReleaseReader) -> Self {
+    pub(crate) const fn cluster<V: ChartValues>(read: ReleaseReader) -> Self {
         Self {
             name: V::CHART,
             is_cluster: true,
@@ -136,7 +136,7 @@ impl Chart {
     }
 
     /// A chart that runs one operation on other releases.
-    pub const fn operation<V: ChartValues>(read: ReleaseReader) -> Self {
+    pub(crate) const fn operation<V: ChartValues>(read: ReleaseReader) -> Self {
         Self {
             is_cluster: false,
             ..Self::cluster::<V>(read)
@@ -145,7 +145,7 @@ impl Chart {
 }
 
 /// How `run` or `plan` was invoked.
-pub struct RunContext<'a> {
+pub(crate) struct RunContext<'a> {
     /// The clock of this process.
     pub clock: Clock,
     /// The mounted credentials and certificates.
@@ -172,7 +172,7 @@ pub struct RunContext<'a> {
 
 /// Which of a family's operations a run includes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum OperationScope {
+pub(crate) enum OperationScope {
     /// The operations of the phase, or the repairs in a scheduled run.
     Usual,
     /// Like [`Self::Usual`], but a scheduled self-healing run may also perform a rolling restart.
@@ -212,7 +212,7 @@ impl OperationScope {
 impl RunContext<'_> {
     /// Connects to a release's journal and lease. The returned session runs each phase's operations
     /// through the family's [`Adapter`].
-    pub fn session<A, S>(
+    pub(crate) fn session<A, S>(
         &self,
         (namespace, full_name): (&str, &str),
         adapter: A,
@@ -244,7 +244,7 @@ impl RunContext<'_> {
 }
 
 /// The validated desired state of a release.
-pub trait Release {
+pub(crate) trait Release {
     /// The `host:port` of each server that the Jobs connect to.
     fn addresses(&self) -> Vec<String>;
 
@@ -428,13 +428,13 @@ pub trait Release {
 }
 
 /// An enum whose variants are top-level subcommands of `midships-hook`.
-pub trait FamilyCommand: Subcommand {
+pub(crate) trait FamilyCommand: Subcommand {
     /// Runs the subcommand.
     fn run(self) -> Exit;
 }
 
 /// A [`FamilyCommand`] with its type erased.
-pub struct SubcommandRegistration {
+pub(crate) struct SubcommandRegistration {
     /// Adds the subcommands to the command line.
     pub add: fn(Command) -> Command,
     /// Whether a subcommand belongs to the family.
@@ -445,7 +445,7 @@ pub struct SubcommandRegistration {
 
 impl SubcommandRegistration {
     /// The subcommands of `C`.
-    pub const fn of<C: FamilyCommand>() -> Self {
+    pub(crate) const fn of<C: FamilyCommand>() -> Self {
         Self {
             add: |program| {
                 // Augmenting the program directly would replace its help text with the enum's doc comment.

@@ -6,7 +6,7 @@ use clap::{Args, ValueEnum};
 
 /// The mounted input of a Job.
 #[derive(Args, Debug)]
-pub struct JobInput {
+pub(crate) struct JobInput {
     /// Path to desired.json, from the hook's ConfigMap
     #[arg(long, value_name = "FILE")]
     pub desired: PathBuf,
@@ -16,7 +16,7 @@ pub struct JobInput {
 
 /// The mounted credentials and certificates with which the program connects to the servers.
 #[derive(Args, Clone, Debug)]
-pub struct SecretMounts {
+pub(crate) struct SecretMounts {
     /// Directory with credentials, laid out like a mounted Secret: accessKey and secretKey (RocketMQ) or password (Redis)
     #[arg(long, value_name = "DIRECTORY")]
     pub credentials: Option<PathBuf>,
@@ -27,7 +27,7 @@ pub struct SecretMounts {
 
 /// Selects a release.
 #[derive(Args, Clone, Debug)]
-pub struct ReleaseArguments {
+pub(crate) struct ReleaseArguments {
     /// Helm release name
     #[arg(value_name = "RELEASE")]
     pub release: String,
@@ -38,7 +38,7 @@ pub struct ReleaseArguments {
 
 /// The flags with which a user's action replaces the usual work of the post-upgrade Job.
 #[derive(Args, Debug)]
-pub struct RequestedAction {
+pub(crate) struct RequestedAction {
     /// The action
     #[arg(long, value_enum, hide = true)]
     pub action: Option<Action>,
@@ -66,7 +66,7 @@ pub struct RequestedAction {
 
 /// The actions that have stages of their own.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
-pub enum Action {
+pub(crate) enum Action {
     Reconcile,
     Switchover,
     Rebalance,
@@ -79,7 +79,7 @@ pub enum Action {
 
 /// Whether the Job runs before or after Helm applies the manifests.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
-pub enum Phase {
+pub(crate) enum Phase {
     /// Pre-upgrade and pre-rollback hook: validate the change and prepare the cluster
     Before,
     /// Post-install, post-upgrade and post-rollback hook: reconcile the cluster
@@ -90,7 +90,7 @@ pub enum Phase {
 
 impl Phase {
     /// Converts this to the engine's upgrade phase. Returns `None` for the pre-delete hook.
-    pub fn around_an_upgrade(self) -> Option<midships_engine::step::Phase> {
+    pub(crate) fn around_an_upgrade(self) -> Option<midships_engine::step::Phase> {
         match self {
             Self::Before => Some(midships_engine::step::Phase::Before),
             Self::After => Some(midships_engine::step::Phase::After),
@@ -101,7 +101,7 @@ impl Phase {
 
 /// The output format of a query.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
-pub enum OutputFormat {
+pub(crate) enum OutputFormat {
     /// Human-readable tables, which fit 120 columns on a terminal
     Text,
     /// Tables with all columns and full addresses, as in a pipe
@@ -112,7 +112,7 @@ pub enum OutputFormat {
 
 /// Output format for a topology.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
-pub enum TopologyFormat {
+pub(crate) enum TopologyFormat {
     /// Human-readable tables, which fit 120 columns on a terminal
     Text,
     /// Tables with all columns and full addresses, as in a pipe
@@ -124,7 +124,7 @@ pub enum TopologyFormat {
 }
 
 /// Parses `HOST:PORT`.
-pub fn address(text: &str) -> Result<String, String> {
+pub(crate) fn address(text: &str) -> Result<String, String> {
     if midships_client_rocketmq::is_address(text) {
         Ok(text.to_owned())
     } else {
@@ -136,10 +136,10 @@ pub fn address(text: &str) -> Result<String, String> {
 }
 
 /// The environment variable that tells a Job that its log is shown on a terminal.
-pub const ON_TERMINAL: &str = "MIDSHIPS_ON_TERMINAL";
+pub(crate) const ON_TERMINAL: &str = "MIDSHIPS_ON_TERMINAL";
 
 /// The name of the Job that this process runs in, if any.
-pub fn job_name() -> Option<String> {
+pub(crate) fn job_name() -> Option<String> {
     std::env::var("MIDSHIPS_JOB")
         .ok()
         .filter(|name| !name.is_empty())

@@ -14,17 +14,17 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
 use rustls::server::WebPkiClientVerifier;
 
 /// The field that names the Secret, in every chart that has one.
-pub const FIELD: &str = "tls.secretName";
+pub(crate) const FIELD: &str = "tls.secretName";
 
 /// Reads the CA certificates from a mounted TLS Secret.
-pub fn authorities(directory: &Path) -> Result<TrustedCas, Problem> {
+pub(crate) fn authorities(directory: &Path) -> Result<TrustedCas, Problem> {
     let certificates = certificates(directory, AUTHORITIES_KEY)?;
     TrustedCas::new(certificates).map_err(|error| unusable(AUTHORITIES_KEY, error))
 }
 
 /// The certificate chain that the servers present, read from their mounted TLS Secret.
 #[derive(Debug)]
-pub struct ServerCertificate {
+pub(crate) struct ServerCertificate {
     chain: Vec<CertificateDer<'static>>,
 }
 
@@ -34,7 +34,7 @@ impl ServerCertificate {
     /// # Errors
     ///
     /// Fails if a key of the Secret is missing or invalid, or the certificate is not trusted.
-    pub fn read(directory: &Path) -> Result<Self, Problem> {
+    pub(crate) fn read(directory: &Path) -> Result<Self, Problem> {
         let chain = certificates(directory, CERTIFICATE_KEY)?;
         authorities(directory)?
             .trust(&chain, UnixTime::now())
@@ -43,14 +43,14 @@ impl ServerCertificate {
     }
 
     /// Whether this is the servers' own certificate.
-    pub fn is(&self, certificate: &CertificateDer<'_>) -> bool {
+    pub(crate) fn is(&self, certificate: &CertificateDer<'_>) -> bool {
         self.chain.first().is_some_and(|own| own == certificate)
     }
 }
 
 /// Checks that servers which verify each other can use the certificate as a client certificate.
 /// `field` is the values field that requires this.
-pub fn check_client_usage(directory: &Path, field: &str) -> Result<(), Problem> {
+pub(crate) fn check_client_usage(directory: &Path, field: &str) -> Result<(), Problem> {
     let chain = certificates(directory, CERTIFICATE_KEY)?;
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(certificates(directory, AUTHORITIES_KEY)?);
@@ -68,13 +68,16 @@ pub fn check_client_usage(directory: &Path, field: &str) -> Result<(), Problem> 
     })
 }
 
-pub fn private_key(directory: &Path) -> Result<PrivateKeyDer<'static>, Problem> {
+pub(crate) fn private_key(directory: &Path) -> Result<PrivateKeyDer<'static>, Problem> {
     let text = content(directory, PRIVATE_KEY)?;
     PrivateKeyDer::from_pem_slice(&text)
         .map_err(|_| unusable(PRIVATE_KEY, "no PEM private key found"))
 }
 
-pub fn certificates(directory: &Path, key: &str) -> Result<Vec<CertificateDer<'static>>, Problem> {
+pub(crate) fn certificates(
+    directory: &Path,
+    key: &str,
+) -> Result<Vec<CertificateDer<'static>>, Problem> {
     let text = content(directory, key)?;
     let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&text).collect();
     match certificates {
@@ -162,7 +165,7 @@ const CAUSES: [(&str, &str, &str); 9] = [
 
 /// Builds the problem for an invalid key of the TLS Secret, with a plain cause if the error is
 /// known.
-pub fn unusable(key: &str, why: impl std::fmt::Display) -> Problem {
+pub(crate) fn unusable(key: &str, why: impl std::fmt::Display) -> Problem {
     let error = why.to_string();
     let known = CAUSES.iter().find(|(name, ..)| error.contains(name));
     let why = known.map_or_else(
@@ -177,7 +180,7 @@ pub fn unusable(key: &str, why: impl std::fmt::Display) -> Problem {
 }
 
 #[cfg(test)]
-pub mod tests {
+pub(crate) mod tests {
     use rcgen::{
         BasicConstraints, CertificateParams, CertifiedIssuer, ExtendedKeyUsagePurpose, IsCa,
         KeyPair, PKCS_ECDSA_P256_SHA256, SignatureAlgorithm,
@@ -186,12 +189,12 @@ pub mod tests {
     use super::*;
 
     /// Keys of a Secret: an authority, and the certificate and private key that it has issued.
-    pub fn secret() -> [(&'static str, String); 3] {
+    pub(crate) fn secret() -> [(&'static str, String); 3] {
         secret_of(&PKCS_ECDSA_P256_SHA256)
     }
 
     /// Like `secret`, with a private key of the given algorithm.
-    pub fn secret_of(algorithm: &'static SignatureAlgorithm) -> [(&'static str, String); 3] {
+    pub(crate) fn secret_of(algorithm: &'static SignatureAlgorithm) -> [(&'static str, String); 3] {
         issue(algorithm, Vec::new())
     }
 
@@ -214,7 +217,7 @@ pub mod tests {
         ]
     }
 
-    pub fn directory(keys: &[(&str, String)]) -> tempfile::TempDir {
+    pub(crate) fn directory(keys: &[(&str, String)]) -> tempfile::TempDir {
         let directory = tempfile::tempdir().unwrap();
         for (key, content) in keys {
             std::fs::write(directory.path().join(key), content).unwrap();

@@ -8,7 +8,7 @@ use midships_engine::step::Problem;
 
 /// The flag that skips the confirmation prompt.
 #[derive(Args, Debug)]
-pub struct SkipConfirmationFlag {
+pub(crate) struct SkipConfirmationFlag {
     /// Do not ask before data is deleted. Without a terminal, the command never asks
     #[arg(long, short)]
     yes: bool,
@@ -17,18 +17,18 @@ pub struct SkipConfirmationFlag {
 impl SkipConfirmationFlag {
     /// Whether to prompt the user. Standard output must be a terminal too, because a script that
     /// was started from a terminal usually captures it.
-    pub fn is_needed(&self) -> bool {
+    pub(crate) fn is_needed(&self) -> bool {
         !self.yes && has_terminal() && io::stdout().is_terminal()
     }
 }
 
 /// Whether a terminal is attached for a confirmation prompt.
-pub fn has_terminal() -> bool {
+pub(crate) fn has_terminal() -> bool {
     io::stdin().is_terminal() && io::stderr().is_terminal()
 }
 
 /// Prints the preview and prompts the user. Fails unless the user confirms.
-pub fn ask(preview: &str) -> Result<(), Problem> {
+pub(crate) fn ask(preview: &str) -> Result<(), Problem> {
     let mut response = String::new();
     let asked = write!(io::stderr(), "{preview}\nContinue? [y/N] ")
         .and_then(|()| io::stdin().read_line(&mut response));
@@ -43,7 +43,7 @@ pub fn ask(preview: &str) -> Result<(), Problem> {
 }
 
 /// Names a release for a preview.
-pub fn release(full_name: &str, namespace: &str) -> String {
+pub(crate) fn release(full_name: &str, namespace: &str) -> String {
     let context = ContextSelection::current()
         .context
         .map(|name| format!(" of context {name}"));

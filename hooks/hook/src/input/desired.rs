@@ -19,7 +19,7 @@ use crate::output::failure::Failure;
 
 /// Why a desired state cannot be used.
 #[derive(Debug, Snafu)]
-pub enum Error {
+pub(crate) enum Error {
     /// The file cannot be read.
     #[snafu(display(
         "{path}: cannot read the file: {source}; pass the path of desired.json with --desired"
@@ -92,7 +92,7 @@ pub enum Error {
 
 impl Error {
     /// Converts the error to a refusal. Returns `None` for a usage error.
-    pub fn problem(&self) -> Option<Problem> {
+    pub(crate) fn problem(&self) -> Option<Problem> {
         let remedy = match self {
             Self::Unread { .. } => return None,
             Self::Copied { problem } => return Some(problem.clone()),
@@ -127,7 +127,7 @@ impl From<Error> for Failure {
 
 /// A `desired.json` in a supported format, whose values are not validated yet.
 #[derive(Clone, Debug)]
-pub struct DesiredFile {
+pub(crate) struct DesiredFile {
     path: String,
     /// The names and the values.
     pub desired: DesiredRelease<Value>,
@@ -141,12 +141,12 @@ pub struct DesiredFile {
 
 impl DesiredFile {
     /// Whether the servers have a certificate, which their Jobs then mount.
-    pub fn has_tls(&self) -> bool {
+    pub(crate) fn has_tls(&self) -> bool {
         self.desired.view().has_tls()
     }
 
     /// Reads `desired.json` and the other keys of its mounted ConfigMap.
-    pub fn read(path: &Path) -> Result<Self, Error> {
+    pub(crate) fn read(path: &Path) -> Result<Self, Error> {
         let name = path.display().to_string();
         let text = std::fs::read(path).context(UnreadSnafu { path: &name })?;
         let file = Self::parse(&name, &|key| match key {
@@ -164,7 +164,10 @@ impl DesiredFile {
     }
 
     /// Reads the data of a ConfigMap from the API server, unless it has no `desired.json`.
-    pub fn applied(name: &str, data: &BTreeMap<String, String>) -> Result<Option<Self>, Error> {
+    pub(crate) fn applied(
+        name: &str,
+        data: &BTreeMap<String, String>,
+    ) -> Result<Option<Self>, Error> {
         data.contains_key(DESIRED)
             .then(|| Self::parse(name, &|key| data.get(key).cloned()))
             .transpose()
@@ -190,24 +193,24 @@ impl DesiredFile {
     }
 
     /// The values, before validation.
-    pub fn values(&self) -> &Value {
+    pub(crate) fn values(&self) -> &Value {
         &self.desired.values
     }
 
     /// Replaces the value at a JSON pointer, if it exists.
-    pub fn set(&mut self, pointer: &str, value: Value) {
+    pub(crate) fn set(&mut self, pointer: &str, value: Value) {
         if let Some(field) = self.desired.values.pointer_mut(pointer) {
             *field = value;
         }
     }
 
     /// The chart name.
-    pub fn chart(&self) -> &str {
+    pub(crate) fn chart(&self) -> &str {
         &self.desired.chart
     }
 
     /// Deserializes the values and checks the chart's rules.
-    pub fn typed<V: ChartValues>(&self) -> Result<DesiredRelease<V>, Error>
+    pub(crate) fn typed<V: ChartValues>(&self) -> Result<DesiredRelease<V>, Error>
     where
         DesiredRelease<V>: DeserializeOwned,
     {
@@ -218,7 +221,7 @@ impl DesiredFile {
     }
 
     /// The error for a chart that is not one of `known`.
-    pub fn unknown_chart(&self, known: Vec<&'static str>) -> Error {
+    pub(crate) fn unknown_chart(&self, known: Vec<&'static str>) -> Error {
         Error::UnknownChart {
             path: self.path.clone(),
             found: json!(self.chart()).to_string(),
@@ -229,7 +232,7 @@ impl DesiredFile {
 
 /// Whether the chart was rendered without access to a cluster, as Argo CD renders it. There is then
 /// no Helm release, and Helm's `lookup` function found nothing.
-pub fn is_offline() -> bool {
+pub(crate) fn is_offline() -> bool {
     std::env::var_os("MIDSHIPS_RENDERED_OFFLINE").is_some()
 }
 
@@ -267,7 +270,7 @@ where
 }
 
 #[cfg(test)]
-pub mod tests {
+pub(crate) mod tests {
     use midships_model::{rocketmq, rocketmq_topic_transfer};
 
     use super::*;
@@ -280,7 +283,7 @@ pub mod tests {
     }
 
     /// The desired state of a release with the chart's defaults.
-    pub fn document() -> Value {
+    pub(crate) fn document() -> Value {
         json!({
             "format": 1, "chart": "rocketmq", "chartVersion": "0.1.0", "release": "orders", "namespace": "shop",
             "fullName": "orders-rocketmq", "templates": {"broker": "b"}, "values": rocketmq::Values::default()
@@ -350,7 +353,7 @@ pub mod tests {
     }
 
     /// The desired state of a release that moves a topic.
-    pub fn transfer_document() -> Value {
+    pub(crate) fn transfer_document() -> Value {
         let mut values = rocketmq_topic_transfer::Values::default();
         "orders".clone_into(&mut values.topic);
         "old".clone_into(&mut values.source.release);
@@ -362,7 +365,7 @@ pub mod tests {
     }
 
     /// A document as the file of revision 3.
-    pub fn file(document: &Value) -> DesiredFile {
+    pub(crate) fn file(document: &Value) -> DesiredFile {
         DesiredFile::parse("desired.json", &|key| match key {
             DESIRED => Some(document.to_string()),
             "revision" => Some("3".to_owned()),

@@ -13,7 +13,7 @@ use super::certificates::{FIELD, certificates, unusable};
 ///
 /// # Errors
 /// When `tls.crt` is missing, or a key holds something other than certificates.
-pub fn validities(directory: &Path) -> Result<Vec<(&'static str, Validity)>, Problem> {
+pub(crate) fn validities(directory: &Path) -> Result<Vec<(&'static str, Validity)>, Problem> {
     let read = |key, of: fn(&[_]) -> Option<Validity>| {
         of(&certificates(directory, key)?)
             .map(|validity| (key, validity))
@@ -28,7 +28,7 @@ pub fn validities(directory: &Path) -> Result<Vec<(&'static str, Validity)>, Pro
 }
 
 /// Why `helm test` must fail at `now`: a certificate expires soon, has expired or is unreadable. `None` without TLS.
-pub fn problem(directory: Option<&Path>, now: Timestamp) -> Option<Problem> {
+pub(crate) fn problem(directory: Option<&Path>, now: Timestamp) -> Option<Problem> {
     let (key, Validity { end, .. }) = match validities(directory?) {
         Ok(validities) => validities
             .into_iter()
@@ -45,14 +45,14 @@ pub fn problem(directory: Option<&Path>, now: Timestamp) -> Option<Problem> {
 }
 
 #[cfg(test)]
-pub mod tests {
+pub(crate) mod tests {
     use rcgen::{CertificateParams, KeyPair, date_time_ymd};
 
     use super::*;
     use crate::input::certificates::tests::directory;
 
     /// A PEM certificate that expires at the start of a year.
-    pub fn expiring_in(year: i32) -> String {
+    pub(crate) fn expiring_in(year: i32) -> String {
         let mut parameters = CertificateParams::new(Vec::new()).unwrap();
         parameters.not_after = date_time_ymd(year, 1, 1);
         let key = KeyPair::generate().unwrap();

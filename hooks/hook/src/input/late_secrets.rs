@@ -11,10 +11,10 @@ use super::arguments::SecretMounts;
 use crate::output::log;
 
 /// How long a controller may need to create a Secret, and the kubelet to mount it.
-pub const MOUNT_SECONDS: u64 = 180;
+pub(crate) const MOUNT_SECONDS: u64 = 180;
 
 /// Whether a directory is the mount of an optional Secret that does not exist. The kubelet's own entries start with two dots.
-pub fn is_empty(mount: &Path) -> bool {
+pub(crate) fn is_empty(mount: &Path) -> bool {
     std::fs::read_dir(mount).is_ok_and(|entries| {
         entries
             .flatten()
@@ -23,7 +23,7 @@ pub fn is_empty(mount: &Path) -> bool {
 }
 
 /// Describes the credentials Secret or the TLS Secret, if the Job mounts it but it does not exist.
-pub fn missing(access: &SecretMounts) -> Option<String> {
+pub(crate) fn missing(access: &SecretMounts) -> Option<String> {
     let mounts = [
         (&access.credentials, "the credentials Secret"),
         (&access.tls, "the Secret in tls.secretName"),
@@ -36,12 +36,12 @@ pub fn missing(access: &SecretMounts) -> Option<String> {
 
 /// Waits until `missing` returns `None`, which means that all Secrets are mounted. A timeout is not
 /// reported here, but by the code that reads the Secret.
-pub fn wait(missing: impl Fn() -> Option<String>) {
+pub(crate) fn wait(missing: impl Fn() -> Option<String>) {
     wait_with(missing, log::note, std::thread::sleep);
 }
 
 /// Like [`wait`], with the caller's functions for logging and sleeping.
-pub fn wait_with(
+pub(crate) fn wait_with(
     missing: impl Fn() -> Option<String>,
     log: impl Fn(&str),
     pause: impl Fn(Duration),
@@ -58,7 +58,7 @@ pub fn wait_with(
 }
 
 /// Without its Secret, the pre-upgrade Job cannot reach the servers. Checks that the changes can be applied without it.
-pub fn check_deferrable(obstacle: &str, changes: &[FieldChange]) -> Result<(), Problem> {
+pub(crate) fn check_deferrable(obstacle: &str, changes: &[FieldChange]) -> Result<(), Problem> {
     for FieldChange {
         path, effect, text, ..
     } in changes

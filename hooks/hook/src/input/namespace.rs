@@ -3,7 +3,7 @@
 use midships_engine::step::Problem;
 
 /// The namespace of this pod, from the first DNS search domain. Not every pod has a service account token.
-pub fn own() -> Option<String> {
+pub(crate) fn own() -> Option<String> {
     of_resolver(&std::fs::read_to_string("/etc/resolv.conf").ok()?)
 }
 
@@ -16,7 +16,7 @@ fn of_resolver(configuration: &str) -> Option<String> {
 }
 
 /// Refuses objects that were rendered for another namespace than `own`.
-pub fn check(rendered: &str, own: Option<&str>) -> Result<(), Problem> {
+pub(crate) fn check(rendered: &str, own: Option<&str>) -> Result<(), Problem> {
     match own {
         Some(own) if own != rendered => Err(Problem::new(
             format!("namespace {own}"),

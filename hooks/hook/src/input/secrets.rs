@@ -12,7 +12,7 @@ const MAX_BYTES: usize = 512;
 
 /// A defect in the value of a Secret's key. The variants are ordered from least to most severe.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub enum SecretDefect {
+pub(crate) enum SecretDefect {
     /// Servers run, but reject clients that send the value unchanged.
     TrailingNewline,
     /// The Secret or the key does not exist.
@@ -49,7 +49,7 @@ struct MountedSecretKey {
 
 /// The user's Secret with a release's credentials.
 #[derive(Debug, Eq, PartialEq)]
-pub struct SecretReference {
+pub(crate) struct SecretReference {
     field: &'static str,
     name: String,
     keys: Vec<MountedSecretKey>,
@@ -57,7 +57,7 @@ pub struct SecretReference {
 
 impl SecretReference {
     /// The Secret `name`, as set in the values field `field`.
-    pub fn new(field: &'static str, name: &str) -> Self {
+    pub(crate) fn new(field: &'static str, name: &str) -> Self {
         Self {
             field,
             name: name.to_owned(),
@@ -66,12 +66,12 @@ impl SecretReference {
     }
 
     /// Adds a key that must exist, mounted as `file`.
-    pub fn required(self, key: &str, file: &'static str) -> Self {
+    pub(crate) fn required(self, key: &str, file: &'static str) -> Self {
         self.with(key, file, true)
     }
 
     /// Adds a key that may hold a former credential, mounted as `file`.
-    pub fn optional(self, key: &str, file: &'static str) -> Self {
+    pub(crate) fn optional(self, key: &str, file: &'static str) -> Self {
         self.with(key, file, false)
     }
 
@@ -85,7 +85,7 @@ impl SecretReference {
     }
 
     /// The most severe flaw of the Secret mounted at `directory`. The message never quotes a value.
-    pub fn check(&self, directory: &Path) -> Option<(SecretDefect, Problem)> {
+    pub(crate) fn check(&self, directory: &Path) -> Option<(SecretDefect, Problem)> {
         let flaws = self.keys.iter().filter_map(|key| {
             let bytes = std::fs::read(directory.join(key.file)).ok();
             let flaw = bytes

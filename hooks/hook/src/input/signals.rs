@@ -8,15 +8,15 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use crate::output::failure::Failure;
 
 /// The name under which [`TerminationSignals`] reports Ctrl-C.
-pub const INTERRUPT: &str = "SIGINT";
+pub(crate) const INTERRUPT: &str = "SIGINT";
 
 /// Listens for SIGTERM and SIGINT. Each listener receives every signal that arrives after its creation.
 #[derive(Debug)]
-pub struct TerminationSignals([(&'static str, Signal); 2]);
+pub(crate) struct TerminationSignals([(&'static str, Signal); 2]);
 
 impl TerminationSignals {
     /// Starts to listen. From then on, these signals no longer end the process by themselves.
-    pub fn listen(runtime: &Handle) -> Result<Self, Failure> {
+    pub(crate) fn listen(runtime: &Handle) -> Result<Self, Failure> {
         let _entered = runtime.enter();
         let listen = |kind| {
             signal(kind)
@@ -35,14 +35,14 @@ impl TerminationSignals {
     }
 
     /// The name of a signal that has arrived, without waiting for one.
-    pub async fn arrived(&mut self) -> Option<&'static str> {
+    pub(crate) async fn arrived(&mut self) -> Option<&'static str> {
         // Yield once, because the runtime sees a signal only after it has polled its I/O driver.
         tokio::task::yield_now().await;
         self.poll(&mut Context::from_waker(Waker::noop()))
     }
 
     /// Waits for the next signal, and returns its name.
-    pub async fn next(&mut self) -> &'static str {
+    pub(crate) async fn next(&mut self) -> &'static str {
         std::future::poll_fn(|context| self.poll(context).map_or(Poll::Pending, Poll::Ready)).await
     }
 }

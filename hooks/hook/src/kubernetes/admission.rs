@@ -15,12 +15,12 @@ const LIMIT: Duration = Duration::from_secs(8);
 const RETRY: Duration = Duration::from_millis(200);
 
 /// How long to wait for admission, or `None` outside a Job.
-pub fn limit() -> Option<Duration> {
+pub(crate) fn limit() -> Option<Duration> {
     std::env::var_os(IDENTITY).map(|_| LIMIT)
 }
 
 /// In a Job, waits briefly until each server that has a DNS record accepts a connection. Call it outside any async runtime.
-pub fn wait(addresses: &[String]) {
+pub(crate) fn wait(addresses: &[String]) {
     if let Some(limit) = limit()
         && let Ok(runtime) = runtime()
     {

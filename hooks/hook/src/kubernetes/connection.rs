@@ -12,16 +12,16 @@ use crate::output::failure::Failure;
 use crate::output::log;
 
 /// The environment variable with the name of a Job's pod.
-pub const IDENTITY: &str = "MIDSHIPS_IDENTITY";
+pub(crate) const IDENTITY: &str = "MIDSHIPS_IDENTITY";
 
 /// A Tokio runtime whose `block_on` erases the type of the future. Tokio's scheduler code is then
 /// compiled once, instead of twice for each type of future.
 #[derive(Debug)]
-pub struct Runtime(tokio::runtime::Runtime);
+pub(crate) struct Runtime(tokio::runtime::Runtime);
 
 impl Runtime {
     /// Runs a future to its end.
-    pub fn block_on<T>(&self, work: impl Future<Output = T>) -> T {
+    pub(crate) fn block_on<T>(&self, work: impl Future<Output = T>) -> T {
         let mut work = Box::pin(maybe_done(work));
         loop {
             self.drive(work.as_mut());
@@ -35,18 +35,18 @@ impl Runtime {
         self.0.block_on(work);
     }
 
-    pub fn handle(&self) -> &Handle {
+    pub(crate) fn handle(&self) -> &Handle {
         self.0.handle()
     }
 
     /// Ends the runtime without waiting for blocking tasks.
-    pub fn shutdown_background(self) {
+    pub(crate) fn shutdown_background(self) {
         self.0.shutdown_background();
     }
 }
 
 /// Creates a single-threaded runtime, which is enough because the program mostly waits for I/O.
-pub fn runtime() -> Result<Runtime, String> {
+pub(crate) fn runtime() -> Result<Runtime, String> {
     tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
@@ -55,12 +55,12 @@ pub fn runtime() -> Result<Runtime, String> {
 }
 
 /// Runs a future to its end. Call it outside any async runtime.
-pub fn block_on<T>(work: impl Future<Output = T>) -> Result<T, Failure> {
+pub(crate) fn block_on<T>(work: impl Future<Output = T>) -> Result<T, Failure> {
     Ok(runtime().map_err(Failure::Crash)?.block_on(work))
 }
 
 /// Connects to Kubernetes and runs `work`. Call it outside any async runtime.
-pub fn with_client<T>(
+pub(crate) fn with_client<T>(
     namespace: &str,
     work: impl AsyncFnOnce(&Client) -> Result<T, Failure>,
 ) -> Result<T, Failure> {
@@ -69,7 +69,7 @@ pub fn with_client<T>(
 
 /// Runs an async command on a new runtime. An error is printed to standard error, and gives
 /// [`Exit::Crash`], the exit code that allows a retry.
-pub fn run_command(
+pub(crate) fn run_command(
     command: impl Future<Output = Result<Exit, Box<dyn std::error::Error>>>,
 ) -> Exit {
     runtime()
@@ -83,7 +83,7 @@ pub fn run_command(
 
 /// Returns a unique name for this process: the pod or host name, the process ID and the current
 /// time.
-pub fn identity(clock: Clock) -> String {
+pub(crate) fn identity(clock: Clock) -> String {
     let host = std::env::var(IDENTITY).unwrap_or_else(|_| {
         rustix::system::uname()
             .nodename()

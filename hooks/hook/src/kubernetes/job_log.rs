@@ -13,12 +13,16 @@ use crate::output::failure::Failure;
 use crate::output::log;
 
 /// Follows a Job until it ends. If this command ends first, it says that the Job continues.
-pub async fn follow(client: &Client, job: &str) -> Result<Exit, Failure> {
+pub(crate) async fn follow(client: &Client, job: &str) -> Result<Exit, Failure> {
     follow_to(client, job, log::say).await
 }
 
 /// Like [`follow`], with the function that prints a line of the log.
-pub async fn follow_to(client: &Client, job: &str, print: fn(&str)) -> Result<Exit, Failure> {
+pub(crate) async fn follow_to(
+    client: &Client,
+    job: &str,
+    print: fn(&str),
+) -> Result<Exit, Failure> {
     let mut signals = TerminationSignals::listen(&Handle::current())?;
     log::complain(&format!("started Job {job}"));
     let kind = tokio::select! {
@@ -50,12 +54,12 @@ pub async fn follow_to(client: &Client, job: &str, print: fn(&str)) -> Result<Ex
 }
 
 /// Quotes a word for a shell.
-pub fn quoted(text: &str) -> String {
+pub(crate) fn quoted(text: &str) -> String {
     format!("'{}'", text.replace('\'', r"'\''"))
 }
 
 /// The flags with which a printed command reaches the same namespace of the same cluster.
-pub fn cluster_flags(namespace: &str, selection: &ContextSelection) -> String {
+pub(crate) fn cluster_flags(namespace: &str, selection: &ContextSelection) -> String {
     let flags = [
         Some(format!("-n {namespace}")),
         selection

@@ -19,11 +19,11 @@ use crate::output::log;
 
 /// The prefix of the journal keys for the guards, which are the operations that protect a release's
 /// Kubernetes objects while Helm applies a revision.
-pub const GUARD_JOURNAL: &str = "guards.";
+pub(crate) const GUARD_JOURNAL: &str = "guards.";
 /// The prefix of the journal keys for the restore of RocketMQ masters.
-pub const RESTORE_JOURNAL: &str = "restore.";
+pub(crate) const RESTORE_JOURNAL: &str = "restore.";
 /// The prefix of the journal keys for seeding RocketMQ replicas and recovering controllers.
-pub const COPIES_JOURNAL: &str = "copies.";
+pub(crate) const COPIES_JOURNAL: &str = "copies.";
 /// The suffix of a journal ConfigMap's name, after the cluster's full name.
 const JOURNAL: &str = "-journal";
 
@@ -33,7 +33,10 @@ const JOURNAL: &str = "-journal";
 /// # Errors
 ///
 /// Fails if the API server is not configured or does not respond.
-pub async fn find(namespace: Option<&str>, release: &str) -> Result<(Client, Vec<String>), Error> {
+pub(crate) async fn find(
+    namespace: Option<&str>,
+    release: &str,
+) -> Result<(Client, Vec<String>), Error> {
     let client = Client::connect(namespace).await?;
     let found = of_release(&client, release).await?;
     Ok((client, found))
@@ -46,7 +49,7 @@ pub async fn find(namespace: Option<&str>, release: &str) -> Result<(Client, Vec
 /// # Errors
 ///
 /// Fails if the API server does not respond.
-pub async fn of_release(client: &Client, release: &str) -> Result<Vec<String>, Error> {
+pub(crate) async fn of_release(client: &Client, release: &str) -> Result<Vec<String>, Error> {
     let (release, selected) = release.split_once('/').unwrap_or((release, ""));
     let mut maps = client.config_maps_of_release(release).await?;
     // A label match is no reason to skip these: it may be another Application of Argo CD with this name.
@@ -95,7 +98,7 @@ async fn by_recorded_name(
 /// Removes the names of manually started topic transfers from a list of clusters. Such a transfer
 /// has its own journal, and runs independently of Helm.
 #[must_use]
-pub fn without_manual_transfers(found: &[String]) -> Vec<String> {
+pub(crate) fn without_manual_transfers(found: &[String]) -> Vec<String> {
     let is_asked_for = |name: &String| {
         let cluster = name.strip_suffix(TRANSFER);
         cluster.is_some_and(|cluster| found.iter().any(|other| other == cluster))
@@ -109,7 +112,7 @@ pub fn without_manual_transfers(found: &[String]) -> Vec<String> {
 /// # Errors
 ///
 /// The error names the object that cannot be read, and the cause.
-pub async fn read(
+pub(crate) async fn read(
     client: &Client,
     full_name: &str,
 ) -> Result<(StoredJournal, LeaseRecord), String> {
@@ -122,14 +125,14 @@ pub async fn read(
 }
 
 /// The error message for a release that was not found.
-pub fn absent(release: &str) -> String {
+pub(crate) fn absent(release: &str) -> String {
     format!(
         "release {release}: no journal found; check the release name and --namespace with `helm list --all-namespaces --deployed --failed --pending`. If its install was refused, read the log of its failed Job. If it is pending and no Helm command is running, run `unlock`"
     )
 }
 
 /// The error message for a failed request for the journal or the lease, which `what` names.
-pub fn unread(what: &str, fault: &StoreFault) -> String {
+pub(crate) fn unread(what: &str, fault: &StoreFault) -> String {
     match fault {
         StoreFault::Conflict => format!("{what}: conflict with a concurrent update"),
         StoreFault::Forbidden { why } | StoreFault::Unanswered { why } => format!("{what}: {why}"),
@@ -142,7 +145,7 @@ pub fn unread(what: &str, fault: &StoreFault) -> String {
 
 /// Access to the API of one Kubernetes cluster, with the permissions of the user who runs the
 /// command.
-pub struct UserKubernetesClient {
+pub(crate) struct UserKubernetesClient {
     pub client: Client,
     /// The kubeconfig context, if the command queries several clusters.
     context: Option<String>,
@@ -150,7 +153,7 @@ pub struct UserKubernetesClient {
 
 impl UserKubernetesClient {
     /// Wraps the client of a command that uses only one cluster.
-    pub fn of(client: Client) -> Self {
+    pub(crate) fn of(client: Client) -> Self {
         Self {
             client,
             context: None,
@@ -158,7 +161,10 @@ impl UserKubernetesClient {
     }
 
     /// Connects to the current cluster, or to one of several contexts.
-    pub async fn connect(context: Option<&str>, namespace: Option<&str>) -> Result<Self, String> {
+    pub(crate) async fn connect(
+        context: Option<&str>,
+        namespace: Option<&str>,
+    ) -> Result<Self, String> {
         let mut selection = ContextSelection::current();
         selection.context = context.map(str::to_owned);
         let client = match context {
@@ -203,7 +209,7 @@ impl Api for UserKubernetesClient {
 }
 
 /// Finds the one cluster of a release and runs a command for it.
-pub fn with_release(
+pub(crate) fn with_release(
     namespace: Option<&str>,
     release: &str,
     run: impl AsyncFnOnce(&UserKubernetesClient, &ReleaseRef) -> Result<Exit, UserFacingError>,
@@ -237,7 +243,7 @@ pub fn with_release(
 }
 
 /// Finds a release of the family that has `chart`, and runs a query against its servers.
-pub fn query_family(
+pub(crate) fn query_family(
     chart: &str,
     namespace: Option<&str>,
     release: &str,
@@ -249,7 +255,7 @@ pub fn query_family(
 }
 
 /// Like [`query_family`], for a command that also needs Kubernetes.
-pub fn with_family(
+pub(crate) fn with_family(
     chart: &str,
     namespace: Option<&str>,
     release: &str,

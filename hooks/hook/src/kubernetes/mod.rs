@@ -1,7 +1,7 @@
 //! Connects to the Kubernetes API and finds releases in it.
 
-pub mod admission;
-pub mod connection;
-pub mod job_log;
-pub mod lookup;
-pub mod write;
+pub(crate) mod admission;
+pub(crate) mod connection;
+pub(crate) mod job_log;
+pub(crate) mod lookup;
+pub(crate) mod write;

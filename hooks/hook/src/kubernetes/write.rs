@@ -15,7 +15,7 @@ use crate::output::log;
 
 /// The flags that preview or confirm a change to messages or clients.
 #[derive(Args, Debug)]
-pub struct ApprovalFlags {
+pub(crate) struct ApprovalFlags {
     /// Proceed without asking. Without a terminal, nothing is changed unless you pass this
     #[arg(long, short)]
     pub yes: bool,
@@ -25,7 +25,7 @@ pub struct ApprovalFlags {
 }
 
 /// The result of an approved write.
-pub enum WriteResult {
+pub(crate) enum WriteResult {
     /// The write has finished, with this summary.
     Done(String),
     /// The Job with this name performs the write.
@@ -33,7 +33,7 @@ pub enum WriteResult {
 }
 
 /// A write to messages or clients that is previewed and needs approval.
-pub struct ConfirmedWrite<'a> {
+pub(crate) struct ConfirmedWrite<'a> {
     /// The release that gets the Event. There is none for servers that are named by address.
     pub release: Option<(&'a UserKubernetesClient, &'a ReleaseRef)>,
     pub approval: &'a ApprovalFlags,
@@ -42,7 +42,7 @@ pub struct ConfirmedWrite<'a> {
 
 impl ConfirmedWrite<'_> {
     /// Shows the preview, and awaits `perform` once it is approved. With JSON output, progress goes to standard error.
-    pub async fn run(
+    pub(crate) async fn run(
         &self,
         preview: Result<Preview, UserFacingError>,
         perform: impl Future<Output = Result<WriteResult, UserFacingError>>,

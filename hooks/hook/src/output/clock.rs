@@ -8,14 +8,14 @@ use rustix::time::{ClockId, Timespec, clock_gettime};
 /// A clock that ignores changes of the system time. It keeps counting while the machine is
 /// suspended, because a lease expires during that time too.
 #[derive(Clone, Copy, Debug)]
-pub struct Clock {
+pub(crate) struct Clock {
     began: Moment,
     since_boot: u64,
 }
 
 impl Clock {
     /// A clock that starts at the system's time.
-    pub fn start() -> Self {
+    pub(crate) fn start() -> Self {
         // A system time before 1970 only makes the shown times wrong.
         let began = SystemTime::now()
             .duration_since(UNIX_EPOCH)
@@ -27,12 +27,12 @@ impl Clock {
     }
 
     /// The time since the clock started.
-    pub fn elapsed(&self) -> Duration {
+    pub(crate) fn elapsed(&self) -> Duration {
         Duration::from_millis(self.now() - self.began)
     }
 
     /// Milliseconds since the Unix epoch.
-    pub fn now(&self) -> Moment {
+    pub(crate) fn now(&self) -> Moment {
         self.began + since_boot().saturating_sub(self.since_boot)
     }
 }

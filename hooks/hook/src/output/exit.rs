@@ -6,7 +6,7 @@ use midships_engine::report::Outcome;
 
 /// The result of the program, which determines its exit code.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Exit {
+pub(crate) enum Exit {
     /// The desired state is reached, or a query has succeeded.
     Done,
     /// A check has failed, or a query has returned only partial results.
@@ -29,7 +29,7 @@ pub enum Exit {
 
 impl Exit {
     /// The numeric exit code.
-    pub fn code(self) -> i32 {
+    pub(crate) fn code(self) -> i32 {
         i32::from(self.byte())
     }
 

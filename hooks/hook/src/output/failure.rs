@@ -11,7 +11,7 @@ use crate::input::arguments::job_name;
 
 /// An unsuccessful end of `run` or `plan`.
 #[derive(Debug)]
-pub enum Failure {
+pub(crate) enum Failure {
     /// The command line cannot be used.
     Usage(String),
     /// A temporary error; the Job retries.
@@ -36,7 +36,7 @@ impl From<midships_client_kubernetes::Error> for Failure {
 
 impl Failure {
     /// The problem that the user has to fix, if any.
-    pub fn problem(&self) -> Option<&Problem> {
+    pub(crate) fn problem(&self) -> Option<&Problem> {
         match self {
             Self::Refused(problem) => Some(problem),
             Self::Ended(outcome, _) => outcome.problem(),
@@ -46,7 +46,7 @@ impl Failure {
 
     /// Logs the problem as a warning, for a caller that checks the result itself. A failure without
     /// a problem is returned as an error.
-    pub fn into_warning(self) -> Result<(), Self> {
+    pub(crate) fn into_warning(self) -> Result<(), Self> {
         let Some(problem) = self.problem() else {
             return Err(self);
         };
@@ -55,7 +55,7 @@ impl Failure {
     }
 
     /// Logs the failure and returns the exit code.
-    pub fn conclude(self, clock: Clock, note: Option<&str>) -> Exit {
+    pub(crate) fn conclude(self, clock: Clock, note: Option<&str>) -> Exit {
         let (outcome, findings) = match self {
             Self::Usage(why) => {
                 log::complain(&why);

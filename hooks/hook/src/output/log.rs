@@ -8,35 +8,35 @@ use midships_engine::step::{Moment, Problem};
 use super::clock::Clock;
 
 /// Writes a log line with the given time to standard output.
-pub fn line(moment: Moment, text: &str) {
+pub(crate) fn line(moment: Moment, text: &str) {
     say(&format!("{} {text}", time(moment)));
 }
 
 /// Writes a line to the log with the current time.
-pub fn note(text: &str) {
+pub(crate) fn note(text: &str) {
     line(Clock::start().now(), text);
 }
 
 /// Writes a line to standard output.
-pub fn say(text: &str) {
+pub(crate) fn say(text: &str) {
     // Ignore a closed pipe, which must not stop an operation.
     let _ = writeln!(std::io::stdout(), "{text}");
 }
 
 /// Writes a line to standard error.
-pub fn complain(text: &str) {
+pub(crate) fn complain(text: &str) {
     // Ignore a closed pipe, which must not stop an operation.
     let _ = writeln!(std::io::stderr(), "{text}");
 }
 
 /// Shows a progress line on standard error. The next call replaces it, and an empty text clears it.
-pub fn progress(text: &str) {
+pub(crate) fn progress(text: &str) {
     // Ignore a closed pipe, which must not stop an operation.
     let _ = write!(std::io::stderr(), "\r{text}\x1b[K");
 }
 
 /// Formats a time in RFC 3339, such as `2026-01-31T12:00:00Z`.
-pub fn time(moment: Moment) -> String {
+pub(crate) fn time(moment: Moment) -> String {
     let seconds = i64::try_from(moment / 1_000).unwrap_or(i64::MAX);
     Timestamp::from_second(seconds)
         .unwrap_or(Timestamp::MAX)
@@ -44,7 +44,7 @@ pub fn time(moment: Moment) -> String {
 }
 
 /// Formats a problem and its remedy on one line.
-pub fn format_problem(problem: &Problem) -> String {
+pub(crate) fn format_problem(problem: &Problem) -> String {
     format!("{}: {}; {}", problem.object, problem.why, problem.remedy)
 }
 

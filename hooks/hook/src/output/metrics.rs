@@ -11,12 +11,12 @@ use tokio::signal::unix::{SignalKind, signal};
 use super::listening::any_address;
 
 /// A gauge without labels in the text format.
-pub fn gauge(name: &str, help: &str, value: i64) -> String {
+pub(crate) fn gauge(name: &str, help: &str, value: i64) -> String {
     format!("# HELP {name} {help}\n# TYPE {name} gauge\n{name} {value}\n")
 }
 
 /// Serves the text that `scrape` returns at `/metrics`, until the process gets SIGTERM.
-pub async fn serve(
+pub(crate) async fn serve(
     port: u16,
     scrape: impl Fn() -> String + Clone + Send + Sync + 'static,
 ) -> io::Result<()> {

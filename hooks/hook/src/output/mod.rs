@@ -1,10 +1,10 @@
 //! Log lines, query responses, failure summaries and exit codes.
 
-pub mod clock;
-pub mod durable;
-pub mod exit;
-pub mod failure;
-pub mod listening;
-pub mod log;
-pub mod metrics;
-pub mod response;
+pub(crate) mod clock;
+pub(crate) mod durable;
+pub(crate) mod exit;
+pub(crate) mod failure;
+pub(crate) mod listening;
+pub(crate) mod log;
+pub(crate) mod metrics;
+pub(crate) mod response;

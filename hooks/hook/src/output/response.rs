@@ -10,13 +10,13 @@ use crate::input::arguments::OutputFormat;
 
 /// Reports a command-line option whose files are invalid, and returns the exit code of a usage
 /// error.
-pub fn unusable(option: &str, problem: &Problem) -> Exit {
+pub(crate) fn unusable(option: &str, problem: &Problem) -> Exit {
     log::complain(&format!("{option}: {}; {}", problem.why, problem.remedy));
     Exit::Usage
 }
 
 /// Prints a response as text or JSON, and returns its exit code.
-pub fn print(told: &(impl QueryResult + Serialize), output: OutputFormat) -> Exit {
+pub(crate) fn print(told: &(impl QueryResult + Serialize), output: OutputFormat) -> Exit {
     match output {
         OutputFormat::Text | OutputFormat::Wide => log::say(told.text().trim_end()),
         OutputFormat::Json => match serde_json::to_string_pretty(told) {
@@ -31,7 +31,7 @@ pub fn print(told: &(impl QueryResult + Serialize), output: OutputFormat) -> Exi
 }
 
 /// Prints a topology as a Graphviz DOT graph, and its problems to standard error.
-pub fn draw(graph: &str, topology: &impl QueryResult) -> Exit {
+pub(crate) fn draw(graph: &str, topology: &impl QueryResult) -> Exit {
     log::say(graph.trim_end());
     for problem in topology.problems() {
         log::complain(&format!("problem: {problem}"));

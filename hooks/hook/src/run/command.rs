@@ -13,7 +13,7 @@ use crate::output::failure::Failure;
 use crate::output::log;
 
 /// Runs one phase for a release.
-pub fn run(phase: Phase, source: &JobInput, requested: &RequestedAction) -> Exit {
+pub(crate) fn run(phase: Phase, source: &JobInput, requested: &RequestedAction) -> Exit {
     let (clock, mut note, mut last_refusal) = (Clock::start(), None, None);
     let result = loop {
         let file = match DesiredFile::read(&source.desired) {

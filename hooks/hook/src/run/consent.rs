@@ -19,7 +19,7 @@ use crate::families::registration::DataLossOptInField;
 
 /// The lease key with the state of the chart's data loss field: [`OFF`], [`USED`] or the hash of
 /// the values that turned it on.
-pub const MARK: &str = "consent";
+pub(crate) const MARK: &str = "consent";
 /// The lease key that stores the [`DataLossConsentScope`]. It is separate from [`MARK`], because older hook
 /// versions compare that key's whole value.
 const SCOPE: &str = "consentScope";
@@ -29,7 +29,7 @@ const OFF: &str = "off";
 const USED: &str = "used";
 
 /// The `discard…` fields of a chart.
-pub fn fields(chart: &str) -> impl Iterator<Item = &'static DataLossOptInField> {
+pub(crate) fn fields(chart: &str) -> impl Iterator<Item = &'static DataLossOptInField> {
     families::chart(chart)
         .into_iter()
         .flat_map(|chart| chart.discard_fields)
@@ -37,7 +37,7 @@ pub fn fields(chart: &str) -> impl Iterator<Item = &'static DataLossOptInField> 
 
 /// The event that started a run, as far as consent to data loss depends on it.
 #[derive(Clone, Copy, Debug)]
-pub enum RunOrigin<'a> {
+pub(crate) enum RunOrigin<'a> {
     /// The pre-upgrade hook, with the currently applied values if they are known.
     Upgrade(Option<&'a Value>),
     /// The pre-rollback hook.
@@ -49,7 +49,7 @@ pub enum RunOrigin<'a> {
 }
 
 /// The inputs of the consent decision other than the values.
-pub struct DataLossConsentInputs<'a> {
+pub(crate) struct DataLossConsentInputs<'a> {
     /// Reads a key of the lease.
     pub mark: &'a dyn Fn(&str) -> Option<String>,
     pub now: Moment,
@@ -69,7 +69,7 @@ struct DataLossConsentScope {
 
 /// The data loss that the `discard…` fields allow in one run.
 #[derive(Debug, Default)]
-pub struct DataLossConsent {
+pub(crate) struct DataLossConsent {
     /// The pods whose data the user has agreed to lose: those that were down when the chart's
     /// `discard…` field was turned on. `None` if the field allows no more than a scale-in.
     pub given_up: Option<BTreeSet<String>>,
@@ -85,7 +85,7 @@ pub struct DataLossConsent {
 impl DataLossConsent {
     /// Determines which data loss this run may cause, from its values and the consent recorded in
     /// the lease.
-    pub fn of(
+    pub(crate) fn of(
         chart: &str,
         values: &Value,
         origin: RunOrigin<'_>,
@@ -133,7 +133,7 @@ impl DataLossConsent {
 
     /// Explains why a `discard…` field that is already on has not helped, if `problem` advises
     /// setting it.
-    pub fn explain(&self, problem: &Problem) -> Option<String> {
+    pub(crate) fn explain(&self, problem: &Problem) -> Option<String> {
         let advises = |(field, setting): &&(&DataLossOptInField, Value)| {
             problem.remedy.contains(field.path)
                 && setting
@@ -156,7 +156,7 @@ impl DataLossConsent {
 
     /// The new value of the lease key [`MARK`] after the post-upgrade operations have succeeded,
     /// which records the consent as used. `None` if the key stays unchanged.
-    pub fn mark_after_use(&self) -> Option<&'static str> {
+    pub(crate) fn mark_after_use(&self) -> Option<&'static str> {
         self.given_up.as_ref().map(|_| USED)
     }
 }

@@ -29,7 +29,7 @@ use crate::input::desired::DesiredFile;
 use crate::output::failure::Failure;
 
 /// The Kubernetes API, in the namespace of one release and with the permissions of its Job.
-pub trait Kubernetes {
+pub(crate) trait Kubernetes {
     /// The object with this name, if it exists.
     fn get<K: NamespacedResource>(&self, name: &str) -> Result<Option<K>, Error>;
 
@@ -90,7 +90,7 @@ pub trait Kubernetes {
 }
 
 /// The part of a strategic merge patch that replaces all owners.
-pub fn replacing_owners(owners: &[OwnerReference]) -> Value {
+pub(crate) fn replacing_owners(owners: &[OwnerReference]) -> Value {
     let items = owners
         .iter()
         .map(|owner| json!(owner))
@@ -104,7 +104,7 @@ pub fn replacing_owners(owners: &[OwnerReference]) -> Value {
 
 /// A slow query about a pod's data, whose result the [`ReplicaGroupClient`] keep for later observations.
 #[derive(Clone, Copy, Debug)]
-pub enum DataInspection<'a> {
+pub(crate) enum DataInspection<'a> {
     /// Compares the logs in this pod's group with [`ReplicaGroupClient::compare`].
     Log(&'a str),
     /// Searches for data that only this pod has with [`ReplicaGroupClient::inspect`].
@@ -114,7 +114,7 @@ pub enum DataInspection<'a> {
 }
 
 /// The surroundings of one Job: Kubernetes, its process, the release's lease, and the servers.
-pub trait Environment: Kubernetes {
+pub(crate) trait Environment: Kubernetes {
     /// The current time, from a monotonic clock.
     fn now(&self) -> Moment;
 

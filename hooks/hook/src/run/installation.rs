@@ -42,7 +42,7 @@ const POLLS: u32 = 240;
 /// The live objects and the revisions of a release that has servers, as read when a run starts.
 #[derive(Debug)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent facts")]
-pub struct InstalledRelease {
+pub(crate) struct InstalledRelease {
     /// The Helm revision that this run belongs to. In the pre-upgrade phase, it also has the
     /// revision that is currently applied.
     pub rollout: HelmRollout,
@@ -107,7 +107,7 @@ fn read_settled(
 impl InstalledRelease {
     /// Reads the release from the Kubernetes API. It also detects the deployment tool, so that
     /// later error messages suggest fixes for that tool.
-    pub fn read(
+    pub(crate) fn read(
         env: &impl Environment,
         mut rollout: HelmRollout,
         revision: Option<u64>,
@@ -187,7 +187,7 @@ impl InstalledRelease {
 
     /// Adjusts the desired state for the pre-upgrade operations. They must not mistake a new chart
     /// version for new values, or see volume claim templates that a separate stage replaces.
-    pub fn hide_chart_update(&self, file: &mut DesiredFile) {
+    pub(crate) fn hide_chart_update(&self, file: &mut DesiredFile) {
         if self.rollout.rendering.has_guards {
             file.desired
                 .templates
@@ -212,12 +212,12 @@ impl InstalledRelease {
     }
 
     /// The event that created this Job.
-    pub fn trigger(&self) -> Option<JobTrigger> {
+    pub(crate) fn trigger(&self) -> Option<JobTrigger> {
         self.succession.as_ref().map(|job| job.trigger)
     }
 
     /// Classifies this run for the decision about consent to data loss.
-    pub fn origin(&self) -> RunOrigin<'_> {
+    pub(crate) fn origin(&self) -> RunOrigin<'_> {
         match &self.rollout.applied {
             _ if matches!(
                 self.trigger(),
@@ -236,12 +236,12 @@ impl InstalledRelease {
 
     /// Returns the error that refuses to restart or stop servers, if one of them serves from a PVC
     /// that is being deleted.
-    pub fn doomed_volume(&self) -> Option<Problem> {
+    pub(crate) fn doomed_volume(&self) -> Option<Problem> {
         doomed_pod(&self.live.pods, &self.live.claims).map(doomed_volume)
     }
 
     /// Whether any PVC is being deleted.
-    pub fn has_deleted_claim(&self) -> bool {
+    pub(crate) fn has_deleted_claim(&self) -> bool {
         self.live
             .claims
             .iter()
@@ -249,7 +249,7 @@ impl InstalledRelease {
     }
 
     /// The pods of the StatefulSets that are missing or not ready.
-    pub fn pods_down(&self) -> BTreeSet<String> {
+    pub(crate) fn pods_down(&self) -> BTreeSet<String> {
         let is_ready = |name: &String| {
             self.live
                 .pods
@@ -268,12 +268,12 @@ impl InstalledRelease {
     }
 
     /// Whether every server pod is ready.
-    pub fn is_serving(&self) -> bool {
+    pub(crate) fn is_serving(&self) -> bool {
         self.live.pods.iter().all(|pod| has_condition(pod, "Ready"))
     }
 
     /// The server pods that are outdated or marked for a restart.
-    pub fn pending_restarts(&self) -> Vec<&Pod> {
+    pub(crate) fn pending_restarts(&self) -> Vec<&Pod> {
         let outdated = self.live.outdated().map(|(_, pod, _)| pod);
         let marked =
             (self.live.pods.iter()).filter(|pod| !pod.annotation(RESTART_ANNOTATION).is_empty());
@@ -281,7 +281,7 @@ impl InstalledRelease {
     }
 
     /// Whether this upgrade raises a number of replicas.
-    pub fn adds_replicas(&self) -> bool {
+    pub(crate) fn adds_replicas(&self) -> bool {
         let adds = |change: &FieldChange| {
             change.path.contains("replicas") && change.new.as_u64() > change.old.as_u64()
         };
@@ -289,12 +289,12 @@ impl InstalledRelease {
     }
 
     /// Whether nothing was applied yet: a first install or sync, or the upgrade after a refused install.
-    pub fn is_new(&self) -> bool {
+    pub(crate) fn is_new(&self) -> bool {
         self.lacks_store && self.live.sets.is_empty()
     }
 
     /// After the apply, whether all StatefulSets are less than two minutes old.
-    pub fn was_just_created(&self, now: Timestamp) -> bool {
+    pub(crate) fn was_just_created(&self, now: Timestamp) -> bool {
         let since = now - SignedDuration::from_mins(2);
         let is_new = |set: &StatefulSet| {
             set.metadata
@@ -308,7 +308,7 @@ impl InstalledRelease {
     }
 
     /// Before the apply, whether the applied revision is stopped.
-    pub fn was_stopped(&self) -> bool {
+    pub(crate) fn was_stopped(&self) -> bool {
         self.rollout
             .applied
             .as_ref()
@@ -317,13 +317,13 @@ impl InstalledRelease {
 
     /// Whether `allowDataLossOnStop` was already on in the applied revision. It was then set for an
     /// earlier change, and does not count as consent to this one.
-    pub fn had_consent_to_stop(&self) -> bool {
+    pub(crate) fn had_consent_to_stop(&self) -> bool {
         let applied = self.rollout.applied.as_ref();
         applied.is_some_and(|it| it.rendering.values.stop.allow_data_loss_on_stop)
     }
 
     /// Whether this upgrade turns on `allowDataLossOnStop`.
-    pub fn consents_to_stop(&self) -> bool {
+    pub(crate) fn consents_to_stop(&self) -> bool {
         self.rollout.rendering.values.stop.allow_data_loss_on_stop && !self.had_consent_to_stop()
     }
 
@@ -332,7 +332,7 @@ impl InstalledRelease {
     /// # Errors
     ///
     /// Fails if the Secret has a defect for which the run must be refused.
-    pub fn check_secret(&self, directory: &Path) -> Result<Option<Problem>, Problem> {
+    pub(crate) fn check_secret(&self, directory: &Path) -> Result<Option<Problem>, Problem> {
         let secret = families::secret(&self.rollout.desired.chart, &self.rollout.desired.values);
         let Some((flaw, problem)) = secret.as_ref().and_then(|secret| secret.check(directory))
         else {
@@ -361,7 +361,7 @@ impl InstalledRelease {
 
     /// Whether the credentials Secret stays the same and, unless this is a rollback, no other field
     /// that names a Secret changes.
-    pub fn keeps_secrets(&self) -> bool {
+    pub(crate) fn keeps_secrets(&self) -> bool {
         let names_secret = |change: &FieldChange| {
             format!("{} {}", change.path, change.new)
                 .to_lowercase()
@@ -375,12 +375,12 @@ impl InstalledRelease {
     }
 
     /// Whether the pre-upgrade phase runs for an older revision than the applied one.
-    pub fn is_rollback(&self) -> bool {
+    pub(crate) fn is_rollback(&self) -> bool {
         self.rollout.is_rollback
     }
 
     /// Calls `compare` with the applied and the desired values, if the applied ones are known.
-    pub fn compare<T>(
+    pub(crate) fn compare<T>(
         &self,
         compare: impl Fn(&ChartModel, &Value, &Value, &ChartDescription) -> T,
     ) -> Option<T> {
@@ -404,7 +404,7 @@ impl InstalledRelease {
     }
 
     /// The fields that this upgrade changes.
-    pub fn changes(&self) -> Result<Vec<FieldChange>, Problem> {
+    pub(crate) fn changes(&self) -> Result<Vec<FieldChange>, Problem> {
         let unknown = || {
             Problem::new(
                 format!("ConfigMap {}-after", self.rollout.desired.full_name),
@@ -419,7 +419,7 @@ impl InstalledRelease {
 
     /// A warning if an upgrade undoes the last change. If Helm timed out on that change,
     /// `--reuse-values` does so silently.
-    pub fn describe_return(&self) -> Option<String> {
+    pub(crate) fn describe_return(&self) -> Option<String> {
         let applied = self.applied_revision.filter(|_| {
             self.is_return
                 && !self.is_rollback()
@@ -445,7 +445,7 @@ impl InstalledRelease {
 
     /// Refuses violations of advisory rules that the applied values did not already have. The
     /// chart's templates can make that distinction only if Helm's `lookup` works.
-    pub fn check_advisories(&self) -> Result<(), Problem> {
+    pub(crate) fn check_advisories(&self) -> Result<(), Problem> {
         let findings: Vec<_> = self
             .compare(ChartModel::new_violations)
             .iter()
@@ -465,7 +465,7 @@ impl InstalledRelease {
     /// How to unblock the deployment tool if this hook fails.
     ///
     /// Helm runs the same hook for upgrades and rollbacks and does not say which, so the advice is conditional.
-    pub fn advice(&self) -> Option<String> {
+    pub(crate) fn advice(&self) -> Option<String> {
         if self.is_offline && self.trigger() == Some(JobTrigger::PostUpgrade) {
             return Some(SYNC_ADVICE.to_owned());
         }

@@ -21,7 +21,7 @@ use crate::input::desired::DesiredFile;
 use crate::output::failure::Failure;
 
 /// One run of a hook Job, after it has waited for the lease and read its release.
-pub struct JobRun<'a, E> {
+pub(crate) struct JobRun<'a, E> {
     pub env: &'a E,
     pub phase: Phase,
     pub access: &'a SecretMounts,
@@ -38,7 +38,7 @@ pub struct JobRun<'a, E> {
 
 /// The applied values, from the API server: the kubelet updates the mounted copy up to a minute late. Returns `None` where the Role of an
 /// older chart does not allow that.
-pub fn applied_file(
+pub(crate) fn applied_file(
     env: &impl Environment,
     full_name: &str,
 ) -> Result<Option<DesiredFile>, Failure> {
@@ -53,7 +53,7 @@ pub fn applied_file(
 
 impl<'a, E: Environment> JobRun<'a, E> {
     /// Takes the lease, and then reads the release. The caller releases the lease, also after a failure.
-    pub fn start(
+    pub(crate) fn start(
         env: &'a E,
         file: DesiredFile,
         phase: Phase,
@@ -117,7 +117,7 @@ impl<'a, E: Environment> JobRun<'a, E> {
     }
 
     /// Collects the facts that select the stages of this run.
-    pub fn situation(&self) -> StageSelector {
+    pub(crate) fn situation(&self) -> StageSelector {
         let lacks_secret = || {
             self.file.rendering.creates_secrets
                 && self.release.needs_secrets()
@@ -155,7 +155,7 @@ impl<'a, E: Environment> JobRun<'a, E> {
     }
 
     /// Returns advice to print with a failure, about a `discard…` field or the deployment tool.
-    pub fn advice(&self, failure: &Failure) -> Option<String> {
+    pub(crate) fn advice(&self, failure: &Failure) -> Option<String> {
         let consent = failure
             .problem()
             .and_then(|problem| self.consent.explain(problem));
@@ -170,7 +170,7 @@ impl<'a, E: Environment> JobRun<'a, E> {
     }
 
     /// Ends the run if it has lost the lease.
-    pub fn require_lease(&self) -> Result<(), Failure> {
+    pub(crate) fn require_lease(&self) -> Result<(), Failure> {
         if self.env.hold() == Some(LeaseOwnership::Ended) {
             self.env.log(&Outcome::Superseded.to_string());
             return Err(Failure::Ended(Outcome::Superseded, Vec::new()));
@@ -179,7 +179,7 @@ impl<'a, E: Environment> JobRun<'a, E> {
     }
 
     /// Whether self-healing has started the Job.
-    pub fn is_scheduled(&self) -> bool {
+    pub(crate) fn is_scheduled(&self) -> bool {
         self.installation
             .as_ref()
             .and_then(InstalledRelease::trigger)
@@ -188,7 +188,7 @@ impl<'a, E: Environment> JobRun<'a, E> {
 
     /// Returns the state of the installed release, if there is one and the predicate `applies` is
     /// true for it.
-    pub fn when(
+    pub(crate) fn when(
         &self,
         applies: impl FnOnce(&InstalledRelease) -> bool,
     ) -> Option<&InstalledRelease> {
@@ -207,7 +207,7 @@ impl<'a, E: Environment> JobRun<'a, E> {
     }
 
     /// How this run's operations are supervised.
-    pub fn execution(&self) -> PhaseExecution<'_> {
+    pub(crate) fn execution(&self) -> PhaseExecution<'_> {
         let installation = self.installation.as_ref();
         PhaseExecution {
             cluster: installation.map(|it| it.rollout.desired.full_name.as_str()),
@@ -228,7 +228,7 @@ impl<'a, E: Environment> JobRun<'a, E> {
     }
 
     /// Logs and publishes warnings.
-    pub fn warn(&self, warnings: &[String]) {
+    pub(crate) fn warn(&self, warnings: &[String]) {
         for warning in warnings {
             self.env.log(&format!("WARNING: {warning}"));
         }
@@ -236,7 +236,7 @@ impl<'a, E: Environment> JobRun<'a, E> {
     }
 
     /// Creates Events, except on a schedule, which would repeat them.
-    pub fn publish(&self, reason: Reason, messages: &[String]) {
+    pub(crate) fn publish(&self, reason: Reason, messages: &[String]) {
         if self.installation.is_some() && !messages.is_empty() && !self.is_scheduled() {
             self.env.publish(reason, messages);
         }

@@ -14,4 +14,4 @@ mod simulation;
 mod stages;
 mod triggers;
 
-pub use self::command::run;
+pub(crate) use self::command::run;

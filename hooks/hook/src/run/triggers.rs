@@ -7,7 +7,7 @@ use crate::input::arguments::{Action, Phase};
 
 /// How far a run has come when it writes the connection Secret.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum ConnectionSecretPhase {
+pub(crate) enum ConnectionSecretPhase {
     /// The run has changed nothing yet, and only checks that the Secret's name is free.
     Checking,
     /// The servers may not accept a new password yet. Creates a missing Secret, so that applications in the same release can start.
@@ -18,7 +18,7 @@ pub enum ConnectionSecretPhase {
 
 /// One part of a run. All stages of a run share one hold on the lease.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Stage {
+pub(crate) enum Stage {
     AdmitClients,
     AnnounceReturn,
     AwaitComponents,
@@ -71,7 +71,7 @@ pub enum Stage {
 
 impl Stage {
     /// Whether the stage may block a master's writes, which must be undone if the run fails.
-    pub fn may_fence(self) -> bool {
+    pub(crate) fn may_fence(self) -> bool {
         matches!(self, StopWrites | Switchover | Discard | ReplaceVolumes)
     }
 }
@@ -249,7 +249,7 @@ const OPERATION: &[Stage] = &[AwaitSecrets, Operate];
 
 /// The facts that select the stages of a run.
 #[derive(Clone, Copy, Debug)]
-pub struct StageSelector {
+pub(crate) struct StageSelector {
     pub phase: Phase,
     pub trigger: Option<JobTrigger>,
     pub action: Option<Action>,
@@ -260,7 +260,7 @@ pub struct StageSelector {
 
 /// The state of the release when the run starts.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum ReleaseState {
+pub(crate) enum ReleaseState {
     /// The release has no servers of its own, or is being deleted.
     WithoutServers,
     /// Nothing has been applied yet.
@@ -275,7 +275,7 @@ pub enum ReleaseState {
 
 impl StageSelector {
     /// The stages, in order.
-    pub fn stages(self) -> Vec<Stage> {
+    pub(crate) fn stages(self) -> Vec<Stage> {
         let list = match (self.release, self.phase, self.action) {
             (ReleaseState::WithoutServers, ..) => OPERATION,
             // The release may have been stopped while the action waited for the lease.

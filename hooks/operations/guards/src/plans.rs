@@ -1,8 +1,8 @@
 //! Selects the Kubernetes objects that each step of the upgrade guards changes or deletes.
 
-pub mod chart_update;
-pub mod claim_metadata;
-pub mod claims;
-pub mod protection;
-pub mod resize;
-pub mod revisions;
+pub(crate) mod chart_update;
+pub(crate) mod claim_metadata;
+pub(crate) mod claims;
+pub(crate) mod protection;
+pub(crate) mod resize;
+pub(crate) mod revisions;

@@ -8,11 +8,11 @@ use midships_model::fields::quantity::thousandths;
 use crate::objects::spec;
 
 /// Resource requirements by container name.
-pub type ResourcesByContainer = BTreeMap<String, ResourceRequirements>;
+pub(crate) type ResourcesByContainer = BTreeMap<String, ResourceRequirements>;
 
 /// Returns each quantity in thousandths, keyed by whether it is a limit and by resource name. Do
 /// not treat a missing entry as zero: a missing limit means unlimited.
-pub fn amounts(resources: &ResourceRequirements) -> BTreeMap<(bool, &str), Option<u128>> {
+pub(crate) fn amounts(resources: &ResourceRequirements) -> BTreeMap<(bool, &str), Option<u128>> {
     let sides = [(false, &resources.requests), (true, &resources.limits)].into_iter();
     sides
         .flat_map(|(side, all)| {
@@ -40,7 +40,7 @@ fn has_amounts<'a>(
 
 /// Whether the pod's spec has the `wanted` resources, which means that the resize has been
 /// requested.
-pub fn is_requested(pod: &Pod, wanted: &ResourcesByContainer) -> bool {
+pub(crate) fn is_requested(pod: &Pod, wanted: &ResourcesByContainer) -> bool {
     has_amounts(wanted, |name| {
         spec(pod)
             .containers
@@ -53,7 +53,7 @@ pub fn is_requested(pod: &Pod, wanted: &ResourcesByContainer) -> bool {
 
 /// Whether the pod's status has the `wanted` resources, which means that the kubelet has finished
 /// the resize.
-pub fn is_applied(pod: &Pod, wanted: &ResourcesByContainer) -> bool {
+pub(crate) fn is_applied(pod: &Pod, wanted: &ResourcesByContainer) -> bool {
     has_amounts(wanted, |name| {
         pod.status
             .as_ref()?

@@ -23,7 +23,7 @@ pub(crate) struct DiscardObjection {
 }
 
 impl DiscardObjection {
-    pub fn new(why: impl Into<String>, remedy: impl Into<String>) -> Self {
+    pub(crate) fn new(why: impl Into<String>, remedy: impl Into<String>) -> Self {
         Self {
             why: why.into(),
             remedy: remedy.into(),

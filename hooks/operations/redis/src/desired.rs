@@ -22,7 +22,7 @@ use crate::announcement::AnnouncedAddress;
 use crate::requirements::ServerRequirements;
 
 /// The label that holds the shard number, on a shard's StatefulSet and pods.
-pub const SHARD_LABEL: &str = "midships/shard";
+pub(crate) const SHARD_LABEL: &str = "midships/shard";
 
 /// The longest time that planning waits for pods, in seconds.
 const LONGEST_PATIENCE: u64 = 900;
@@ -343,7 +343,7 @@ impl DesiredRelease {
 
     /// The name of the ConfigMap that holds the values that Helm applied last.
     #[must_use]
-    pub fn after_config_map(&self) -> String {
+    pub(crate) fn after_config_map(&self) -> String {
         format!("{}-after", self.full_name)
     }
 
@@ -359,7 +359,7 @@ impl DesiredRelease {
 
     /// The address that a cluster server should announce. `place` is its ordinal in the shard.
     #[must_use]
-    pub fn announcement(&self, shard: u32, place: u32, server: &Server) -> AnnouncedAddress {
+    pub(crate) fn announcement(&self, shard: u32, place: u32, server: &Server) -> AnnouncedAddress {
         let at_pod = self.announcement_at_pod(server);
         match &self.outside {
             ExternalAccess::Closed => at_pod,
@@ -390,7 +390,7 @@ impl DesiredRelease {
 
     /// The address that a cluster server announces without external access.
     #[must_use]
-    pub fn announcement_at_pod(&self, server: &Server) -> AnnouncedAddress {
+    pub(crate) fn announcement_at_pod(&self, server: &Server) -> AnnouncedAddress {
         let (name, _) = server.address.rsplit_once(':').unwrap_or_default();
         AnnouncedAddress {
             ports: BTreeMap::new(),

@@ -47,7 +47,7 @@ impl EvictionPermit {
 ///
 /// # Errors
 /// Returns the reason why the restart must wait, with the pods involved.
-pub fn clear(
+pub(crate) fn clear(
     server: &Server,
     pod: &Pod,
     pods: &[Pod],
@@ -78,7 +78,7 @@ pub fn clear(
 
 /// Allows the restart of a pod that is not ready and whose server does not respond.
 #[must_use]
-pub fn clear_silent(pod: &Pod, answers: bool) -> Option<EvictionPermit> {
+pub(crate) fn clear_silent(pod: &Pod, answers: bool) -> Option<EvictionPermit> {
     (!pod.ready && !answers).then(|| EvictionPermit::of(pod))
 }
 
@@ -104,7 +104,7 @@ fn allows(name: &str, restarted: &Pod, pods: &[Pod]) -> Result<(), String> {
 ///
 /// # Errors
 /// Returns the reason why the restart must wait, with the pods involved.
-pub fn clear_of_set(
+pub(crate) fn clear_of_set(
     server: &Server,
     pod: &Pod,
     pods: &[Pod],
@@ -134,7 +134,7 @@ pub fn clear_of_set(
 ///
 /// # Errors
 /// Returns the reason why the eviction must wait, with the pods involved.
-pub fn clear_leaving(
+pub(crate) fn clear_leaving(
     master: &Server,
     pods: &[Pod],
     staying: &[Server],
@@ -155,7 +155,7 @@ pub fn clear_leaving(
 ///
 /// # Errors
 /// Returns the reason why the restart must wait, with the pods involved.
-pub fn clear_sentinel(
+pub(crate) fn clear_sentinel(
     sentinel: &Server,
     pod: &Pod,
     pods: &[Pod],
@@ -197,7 +197,7 @@ fn all_may_replace(
 ///
 /// # Errors
 /// Returns the reason why it could not fail over, with the name of its pod.
-pub fn may_replace(
+pub(crate) fn may_replace(
     sentinel: &Server,
     watch: &Watch,
     replicas: usize,
@@ -230,7 +230,7 @@ fn is_failover_candidate(replica: &InfoFields) -> bool {
 ///
 /// # Errors
 /// Fails if a server did not respond, or if there is not exactly one master.
-pub fn sole_master<'a>(
+pub(crate) fn sole_master<'a>(
     servers: &'a [Server],
     view: ObservationReader<'_>,
 ) -> Result<&'a Server, String> {
@@ -257,7 +257,7 @@ pub fn sole_master<'a>(
 ///
 /// # Errors
 /// Fails if the replica is disconnected or too far behind, or if an offset is unknown.
-pub fn in_step(
+pub(crate) fn in_step(
     replica: &Server,
     master: &Server,
     view: ObservationReader<'_>,
@@ -296,7 +296,7 @@ fn serving(name: &str, pods: &[Pod]) -> Result<(), String> {
 ///
 /// # Errors
 /// Fails if the replica does not report it, or is not connected to its master.
-pub fn copied(replica: &Server, view: ObservationReader<'_>) -> Result<u64, String> {
+pub(crate) fn copied(replica: &Server, view: ObservationReader<'_>) -> Result<u64, String> {
     let replication = view
         .replication(replica)
         .map_err(|one| describe_failures(&[one]))?;
@@ -312,7 +312,7 @@ pub fn copied(replica: &Server, view: ObservationReader<'_>) -> Result<u64, Stri
 ///
 /// # Errors
 /// Returns the reason why each replica is unsuitable.
-pub fn heir<'a>(
+pub(crate) fn heir<'a>(
     shard: &'a Shard,
     master: &Server,
     landscape: &ClusterTopology<'a>,

@@ -33,7 +33,7 @@ pub fn is_same(name: &str, wanted: &str, found: &str) -> bool {
 /// The value to send with `CONFIG SET`. Buffer limits list every client class, because an omitted
 /// class would keep its current limits.
 #[must_use]
-pub fn told(name: &str, wanted: &str) -> String {
+pub(crate) fn told(name: &str, wanted: &str) -> String {
     if name != BUFFERS {
         return wanted.to_owned();
     }

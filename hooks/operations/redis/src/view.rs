@@ -267,7 +267,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn filled(self, server: &Server) -> Result<Slots, RequestFailure> {
+    pub(crate) fn filled(self, server: &Server) -> Result<Slots, RequestFailure> {
         match self.answer(server, Request::KeyCounts(Slots::all()))? {
             redis::Answer::KeyCounts(counts) => Ok(counts.iter().map(|(slot, _)| *slot).collect()),
             _ => Err(another(server)),
@@ -278,7 +278,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn slot_migrations(
+    pub(crate) fn slot_migrations(
         self,
         server: &Server,
     ) -> Result<Option<&'a [SlotMigration]>, RequestFailure> {
@@ -312,7 +312,7 @@ impl<'a> ObservationReader<'a> {
 
     /// The cluster topology, from only the servers of `shards` that responded.
     #[must_use]
-    pub fn answering(self, shards: &'a [Shard]) -> ClusterTopology<'a> {
+    pub(crate) fn answering(self, shards: &'a [Shard]) -> ClusterTopology<'a> {
         let servers = shards.iter().flat_map(|shard| &shard.servers);
         let answered =
             servers.filter_map(|server| Some((server.address.as_str(), self.nodes(server).ok()?)));
@@ -339,7 +339,7 @@ pub(crate) fn another(server: &Server) -> RequestFailure {
 
 /// The query for the StatefulSets of a release.
 #[must_use]
-pub fn ask_stateful_sets(cluster: &str) -> Query {
+pub(crate) fn ask_stateful_sets(cluster: &str) -> Query {
     Query::Kubernetes(kubernetes::Query::StatefulSets {
         cluster: cluster.to_owned(),
     })
@@ -347,7 +347,7 @@ pub fn ask_stateful_sets(cluster: &str) -> Query {
 
 /// The query for the pods of a release.
 #[must_use]
-pub fn ask_pods(cluster: &str) -> Query {
+pub(crate) fn ask_pods(cluster: &str) -> Query {
     Query::Kubernetes(kubernetes::Query::Pods {
         cluster: cluster.to_owned(),
     })
@@ -355,7 +355,7 @@ pub fn ask_pods(cluster: &str) -> Query {
 
 /// The query for the PVCs of a release.
 #[must_use]
-pub fn ask_claims(cluster: &str) -> Query {
+pub(crate) fn ask_claims(cluster: &str) -> Query {
     Query::Kubernetes(kubernetes::Query::Claims {
         cluster: cluster.to_owned(),
     })
@@ -363,19 +363,19 @@ pub fn ask_claims(cluster: &str) -> Query {
 
 /// The query for the ConfigMap `name`.
 #[must_use]
-pub fn ask_config_map(name: &str) -> Query {
+pub(crate) fn ask_config_map(name: &str) -> Query {
     Query::Kubernetes(kubernetes::Query::ConfigMap {
         name: name.to_owned(),
     })
 }
 
 /// The `CLUSTER NODES` query for each server.
-pub fn ask_nodes(shards: &[Shard]) -> impl Iterator<Item = Query> {
+pub(crate) fn ask_nodes(shards: &[Shard]) -> impl Iterator<Item = Query> {
     members(shards).map(|server| Query::redis(&server.address, Request::Nodes))
 }
 
 /// The `INFO replication` query for each server.
-pub fn ask_replication<'a>(
+pub(crate) fn ask_replication<'a>(
     servers: impl IntoIterator<Item = &'a Server>,
 ) -> impl Iterator<Item = Query> {
     let servers = servers.into_iter();
@@ -383,7 +383,7 @@ pub fn ask_replication<'a>(
 }
 
 /// The queries for each Sentinel's quorum and known replicas.
-pub fn ask_sentinels(watch: &Watch) -> impl Iterator<Item = Query> {
+pub(crate) fn ask_sentinels(watch: &Watch) -> impl Iterator<Item = Query> {
     watch.sentinels.iter().flat_map(move |sentinel| {
         let master = || watch.master_name.clone();
         [Request::Quorum(master()), Request::Replicas(master())]
@@ -393,29 +393,29 @@ pub fn ask_sentinels(watch: &Watch) -> impl Iterator<Item = Query> {
 
 /// The query for the password state of a server or a Sentinel.
 #[must_use]
-pub fn ask_passwords(server: &Server, holder: PasswordHolder) -> Query {
+pub(crate) fn ask_passwords(server: &Server, holder: PasswordHolder) -> Query {
     Query::redis(&server.address, Request::Passwords(holder))
 }
 
 /// The `CLUSTER INFO` query for each server.
-pub fn ask_cluster(shards: &[Shard]) -> impl Iterator<Item = Query> {
+pub(crate) fn ask_cluster(shards: &[Shard]) -> impl Iterator<Item = Query> {
     members(shards).map(|server| Query::redis(&server.address, Request::Cluster))
 }
 
 /// The query for each server's atomic slot migrations.
-pub fn ask_slot_migrations(shards: &[Shard]) -> impl Iterator<Item = Query> {
+pub(crate) fn ask_slot_migrations(shards: &[Shard]) -> impl Iterator<Item = Query> {
     members(shards).map(|server| Query::redis(&server.address, Request::SlotMigrations))
 }
 
 /// The `INFO server` query for a server.
 #[must_use]
-pub fn ask_program(server: &Server) -> Query {
+pub(crate) fn ask_program(server: &Server) -> Query {
     Query::redis(&server.address, Request::Information(SERVER))
 }
 
 /// The `INFO memory` query for a server.
 #[must_use]
-pub fn ask_memory(server: &Server) -> Query {
+pub(crate) fn ask_memory(server: &Server) -> Query {
     Query::redis(&server.address, Request::Information(MEMORY))
 }
 
@@ -426,14 +426,14 @@ pub(crate) fn ask_keyspace(server: &Server) -> Query {
 
 /// The query for the current values of the settings `names`.
 #[must_use]
-pub fn ask_configuration(server: &Server, names: &[String]) -> Query {
+pub(crate) fn ask_configuration(server: &Server, names: &[String]) -> Query {
     Query::redis(&server.address, Request::Configuration(names.to_vec()))
 }
 
 /// The queries for each master's key count per slot. Servers whose role is not known yet are
 /// skipped.
 #[must_use]
-pub fn ask_filled(view: ObservationReader<'_>, shards: &[Shard]) -> Vec<Query> {
+pub(crate) fn ask_filled(view: ObservationReader<'_>, shards: &[Shard]) -> Vec<Query> {
     let servers = shards.iter().flat_map(|shard| &shard.servers);
     let masters = servers.filter(|server| {
         view.nodes(server)
@@ -470,7 +470,7 @@ impl<'a> ServerClusterView<'a> {
     /// Whether the server has never joined a cluster: it has no slots, no master and no known
     /// nodes.
     #[must_use]
-    pub fn is_virgin(&self) -> bool {
+    pub(crate) fn is_virgin(&self) -> bool {
         let myself = self.myself();
         myself.is_master() && myself.slots.is_empty() && self.nodes.others.is_empty()
     }
@@ -490,7 +490,7 @@ impl<'a> ServerClusterView<'a> {
 
     /// Whether `id` is this server, or a node with which it has completed the handshake.
     #[must_use]
-    pub fn knows(&self, id: &NodeId) -> bool {
+    pub(crate) fn knows(&self, id: &NodeId) -> bool {
         let other = self.nodes.others.get(id);
         *id == self.myself().id || other.is_some_and(|node| !node.is_meeting)
     }
@@ -503,7 +503,7 @@ impl<'a> ClusterTopology<'a> {
     }
 
     /// All servers, with the numbers of their shards.
-    pub fn numbered(&self) -> impl Iterator<Item = (u32, ServerClusterView<'a>)> + '_ {
+    pub(crate) fn numbered(&self) -> impl Iterator<Item = (u32, ServerClusterView<'a>)> + '_ {
         let shards = self.shards.iter();
         shards.flat_map(|shard| self.of(shard).map(|one| (shard.number, one)))
     }
@@ -574,21 +574,21 @@ impl<'a> ClusterTopology<'a> {
 
     /// The slots that the responding servers claim for themselves.
     #[must_use]
-    pub fn owned(&self) -> Slots {
+    pub(crate) fn owned(&self) -> Slots {
         let slots = self.servers().map(|standing| &standing.myself().slots);
         slots.collect()
     }
 
     /// The slots that have an owner according to any server, even if that owner is down.
     #[must_use]
-    pub fn assigned(&self) -> Slots {
+    pub(crate) fn assigned(&self) -> Slots {
         let owners = self.servers().map(|standing| standing.nodes.owners());
         let told: Slots = owners.flat_map(BTreeMap::into_values).collect();
         told.or(&self.owned())
     }
 
     /// The nodes that are not among the responding servers, each with a server that knows it.
-    pub fn strangers(&self) -> impl Iterator<Item = (&'a Server, &'a Node)> + '_ {
+    pub(crate) fn strangers(&self) -> impl Iterator<Item = (&'a Server, &'a Node)> + '_ {
         self.servers().flat_map(|standing| {
             let unknown = |node: &&Node| {
                 !node.is_meeting && !self.servers().any(|other| other.myself().id == node.id)

@@ -117,7 +117,7 @@ impl Broker {
 }
 
 /// The first group that has no master among these brokers, or more than one.
-pub fn without_one_master<'a>(
+pub(crate) fn without_one_master<'a>(
     brokers: &(impl Iterator<Item = &'a Broker> + Clone),
 ) -> Option<&'a str> {
     let mut groups = brokers.clone().map(|broker| broker.name.as_str());
@@ -354,7 +354,7 @@ impl DesiredRelease {
     /// Whether a broker StatefulSet's name ends in a number instead of a role, which happens only
     /// in controller mode. `None` if the StatefulSet is not a broker's.
     #[must_use]
-    pub fn is_elected_set(&self, set: &str) -> Option<bool> {
+    pub(crate) fn is_elected_set(&self, set: &str) -> Option<bool> {
         let (_, role) = self.group_and_role(set)?;
         Some(role.parse::<u32>().is_ok())
     }
@@ -437,7 +437,7 @@ impl DesiredRelease {
     /// Returns the brokers in the form that the journal stores in steps. In controller mode their
     /// IDs are removed, because an election may change them.
     #[must_use]
-    pub fn lasting_brokers(&self) -> Vec<Broker> {
+    pub(crate) fn lasting_brokers(&self) -> Vec<Broker> {
         let mut brokers = self.brokers.clone();
         if self.is_elected() {
             for broker in &mut brokers {
@@ -449,7 +449,7 @@ impl DesiredRelease {
 
     /// The name of the ConfigMap with the desired state for the post-upgrade Job.
     #[must_use]
-    pub fn after_config_map(&self) -> String {
+    pub(crate) fn after_config_map(&self) -> String {
         format!("{}-after", self.full_name)
     }
 
@@ -480,7 +480,7 @@ impl DesiredRelease {
 
     /// The address of one of its own name servers.
     #[must_use]
-    pub fn own_address(&self, pod: &str) -> String {
+    pub(crate) fn own_address(&self, pod: &str) -> String {
         let (set, zone) = (self.name_server_set(), &self.dns_zone);
         format!("{pod}.{set}.{zone}:{NAME_SERVER_PORT}")
     }
@@ -493,7 +493,7 @@ impl DesiredRelease {
 
     /// The ConfigMap that brokers read their name server list from when they start.
     #[must_use]
-    pub fn broker_config_map(&self) -> String {
+    pub(crate) fn broker_config_map(&self) -> String {
         format!("{}-brokers", self.full_name)
     }
 }

@@ -17,7 +17,7 @@ const MEBIBYTE: u64 = 1_048_576;
 
 /// The error for the first create-only field that the new values change, if any.
 #[must_use]
-pub fn changed(
+pub(crate) fn changed(
     desired: &DesiredRelease,
     sets: &[StatefulSet],
     broker_configuration: Option<&ConfigMap>,
@@ -127,7 +127,7 @@ fn renamed(desired: &DesiredRelease, set: &str) -> Problem {
 /// Servers that use TLS cannot reach servers without a certificate, and new servers start before
 /// the existing ones are restarted. Kubernetes restarts the controllers before any broker.
 #[must_use]
-pub fn encrypted_together(
+pub(crate) fn encrypted_together(
     desired: &DesiredRelease,
     sets: &[StatefulSet],
     pods: &[Pod],

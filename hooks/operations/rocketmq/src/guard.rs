@@ -40,7 +40,7 @@ impl EvictionPermit {
 ///
 /// # Errors
 /// The reason for the refusal, which names the pods and servers.
-pub fn clear(
+pub(crate) fn clear(
     broker: &Broker,
     pod: &Pod,
     brokers: &[Broker],
@@ -107,7 +107,7 @@ pub fn clear(
 ///
 /// # Errors
 /// The reason for the refusal, which names the servers.
-pub fn clear_name_server(
+pub(crate) fn clear_name_server(
     renewal: &NameServerRestart,
     pod: &Pod,
     seen: &Responses<Query, Answer>,
@@ -147,7 +147,7 @@ pub fn clear_name_server(
 
 /// Approves the eviction of a pod that is not ready and whose server does not respond.
 #[must_use]
-pub fn clear_silent(
+pub(crate) fn clear_silent(
     silent: &UnresponsivePod,
     pod: &Pod,
     seen: &Responses<Query, Answer>,

@@ -56,7 +56,7 @@ const NO_GROUP: &str = "MIDSHIPS_NO_CONSUMER";
 
 /// A count of undelivered messages.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
-pub struct UndeliveredMessages {
+pub(crate) struct UndeliveredMessages {
     /// The master's pod.
     pub pod: String,
     /// The recipient that has not read them, such as `group billing`.

@@ -19,15 +19,15 @@ use crate::view::{BrokerSettings, ObservationReader};
 
 /// The name of a placeholder subscription group that marks a new master while topics are copied to
 /// it. It is stored on the broker, so it survives the loss of the operation's journal.
-pub const MARK: &str = "MIDSHIPS_ADDITION_UNFINISHED";
+pub(crate) const MARK: &str = "MIDSHIPS_ADDITION_UNFINISHED";
 
 /// The subscription group that marks a master for removal. It is set before the master becomes
 /// read-only.
-pub const LEAVING_MARK: &str = "MIDSHIPS_REMOVAL_UNFINISHED";
+pub(crate) const LEAVING_MARK: &str = "MIDSHIPS_REMOVAL_UNFINISHED";
 
 /// The name of a placeholder subscription group that marks a master being removed as drained. It is
 /// deleted before the master is made read-only again, so it always refers to the latest drain.
-pub const DRAINED_MARK: &str = "MIDSHIPS_REMOVAL_DRAINED";
+pub(crate) const DRAINED_MARK: &str = "MIDSHIPS_REMOVAL_DRAINED";
 
 /// The name prefix of light message queues, which belong to another topic.
 const LIGHT_TOPIC_PREFIX: &str = "%LMQ%";
@@ -96,19 +96,19 @@ pub(crate) fn is_traced(
 
 /// Whether a topic is a dead-letter queue.
 #[must_use]
-pub fn is_dead_letters(name: &str) -> bool {
+pub(crate) fn is_dead_letters(name: &str) -> bool {
     name.starts_with(DEAD_LETTER_PREFIX)
 }
 
 /// The name of a consumer group's retry topic.
 #[must_use]
-pub fn retry_topic(group: &str) -> String {
+pub(crate) fn retry_topic(group: &str) -> String {
     format!("{RETRY_PREFIX}{group}")
 }
 
 /// The name of a consumer group's dead-letter topic.
 #[must_use]
-pub fn dead_letter_topic(group: &str) -> String {
+pub(crate) fn dead_letter_topic(group: &str) -> String {
     format!("{DEAD_LETTER_PREFIX}{group}")
 }
 
@@ -124,7 +124,7 @@ pub(crate) fn static_topics(table: &TopicConfigurations) -> BTreeSet<&str> {
 
 /// Whether a topic is configured for ordered messages.
 #[must_use]
-pub fn is_ordered(topic: &TopicConfiguration) -> bool {
+pub(crate) fn is_ordered(topic: &TopicConfiguration) -> bool {
     let (name, value) = FIFO;
     topic.order
         || topic
@@ -134,7 +134,7 @@ pub fn is_ordered(topic: &TopicConfiguration) -> bool {
 
 /// Whether a topic is compacted, so that it retains the last message of each key.
 #[must_use]
-pub fn is_compacted(topic: &TopicConfiguration) -> bool {
+pub(crate) fn is_compacted(topic: &TopicConfiguration) -> bool {
     topic.attributes().is_some_and(|attributes| {
         attributes
             .get("cleanup.policy")

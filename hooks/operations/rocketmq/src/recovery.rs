@@ -18,7 +18,7 @@ use crate::vocabulary::{Answer, Query};
 
 /// The job of one recovery operation.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum RecoveryTask {
+pub(crate) enum RecoveryTask {
     /// Restricts pods with HostPath volumes to the nodes that hold their data, as far as those
     /// nodes are known.
     PinKnownPods,
@@ -42,7 +42,7 @@ pub enum RecoveryTask {
 
 /// One recovery operation on a release.
 #[derive(Clone, Debug)]
-pub struct RecoveryOperation {
+pub(crate) struct RecoveryOperation {
     task: RecoveryTask,
     desired: DesiredRelease,
     phase: Phase,
@@ -51,7 +51,7 @@ pub struct RecoveryOperation {
 impl RecoveryOperation {
     /// The operation that performs a task in a phase.
     #[must_use]
-    pub fn new(task: RecoveryTask, desired: DesiredRelease, phase: Phase) -> Self {
+    pub(crate) fn new(task: RecoveryTask, desired: DesiredRelease, phase: Phase) -> Self {
         Self {
             task,
             desired,

@@ -64,7 +64,7 @@ impl PlanContext {
 
     /// A copy with the observed broker IDs, if masters are elected.
     #[must_use]
-    pub fn as_seen(&self, view: ObservationReader<'_>) -> Self {
+    pub(crate) fn as_seen(&self, view: ObservationReader<'_>) -> Self {
         let mut scene = self.clone();
         if self.is_elected() {
             let ids = view.ids(self.brokers.iter());

@@ -10,7 +10,10 @@ use crate::steps::RocketmqStep;
 use crate::vocabulary::{Answer, Command, Query};
 
 /// Plans once, as the engine does: sends rounds of queries until the operation needs no more.
-pub fn surveyed<O>(operation: &O, cluster: &mut SimulatedCluster) -> PlanningOutcome<RocketmqStep>
+pub(crate) fn surveyed<O>(
+    operation: &O,
+    cluster: &mut SimulatedCluster,
+) -> PlanningOutcome<RocketmqStep>
 where
     O: Operation<Step = RocketmqStep>,
 {
@@ -33,7 +36,7 @@ where
 }
 
 /// The names of the steps of a plan.
-pub fn names(planning: &PlanningOutcome<RocketmqStep>) -> Vec<String> {
+pub(crate) fn names(planning: &PlanningOutcome<RocketmqStep>) -> Vec<String> {
     match planning {
         PlanningOutcome::Steps(steps) => steps.iter().map(Step::name).collect(),
         other => panic!("expected steps, got {other:?}"),
@@ -41,7 +44,7 @@ pub fn names(planning: &PlanningOutcome<RocketmqStep>) -> Vec<String> {
 }
 
 /// The error message of a rejected plan, or the one that a waiting plan reports when it times out.
-pub fn refusal(planning: &PlanningOutcome<RocketmqStep>) -> String {
+pub(crate) fn refusal(planning: &PlanningOutcome<RocketmqStep>) -> String {
     match planning {
         PlanningOutcome::Refused(problem)
         | PlanningOutcome::Wait {
@@ -52,7 +55,7 @@ pub fn refusal(planning: &PlanningOutcome<RocketmqStep>) -> String {
 }
 
 /// Why there is nothing to do.
-pub fn nothing(planning: &PlanningOutcome<RocketmqStep>) -> &str {
+pub(crate) fn nothing(planning: &PlanningOutcome<RocketmqStep>) -> &str {
     match planning {
         PlanningOutcome::Nothing { why } => why,
         other => panic!("expected nothing, got {other:?}"),
@@ -60,7 +63,7 @@ pub fn nothing(planning: &PlanningOutcome<RocketmqStep>) -> &str {
 }
 
 /// Observes and assesses a step once.
-pub fn assessed(step: &RocketmqStep, cluster: &mut SimulatedCluster) -> Verdict<Command> {
+pub(crate) fn assessed(step: &RocketmqStep, cluster: &mut SimulatedCluster) -> Verdict<Command> {
     let mut seen = Responses::new(cluster.now(), Memory::new());
     for _ in 0..step.limits().rounds {
         for query in step.observe(Direction::Doing, &seen) {

@@ -14,11 +14,11 @@ use midships_client_rocketmq::{
 };
 use midships_engine::step::{Moment, RequestFailure, Responses};
 
-pub use self::queries::{
-    ask_claims, ask_config_map, ask_elections, ask_inventory, ask_name_server, ask_pods,
-    ask_stateful_sets, settings_query,
+pub(crate) use self::queries::{
+    ask_claims, ask_config_map, ask_inventory, ask_name_server, ask_pods, ask_stateful_sets,
 };
 use self::queries::{ask_election, log_end_request};
+pub use self::queries::{ask_elections, settings_query};
 use crate::accounts::AccountTable;
 use crate::desired::Broker;
 use crate::query::{Answer, Query};
@@ -42,7 +42,7 @@ pub const REFUSE_UNTIL_SETTING: &str = "startAcceptSendRequestTimeStamp";
 
 /// The broker setting with its role: replica, or master with synchronous or asynchronous
 /// replication.
-pub const ROLE_SETTING: &str = "brokerRole";
+pub(crate) const ROLE_SETTING: &str = "brokerRole";
 pub(crate) const SYNCHRONOUS: &str = "SYNC_MASTER";
 
 /// The permission of a readable and writable broker. The chart allows no other value.
@@ -52,7 +52,7 @@ pub const OPEN: &str = "6";
 pub const READ_ONLY: &str = "4";
 
 /// The broker setting for the interval between reloads of its name server list, in milliseconds.
-pub const RELOAD_PERIOD_SETTING: &str = "updateNameServerAddrPeriod";
+pub(crate) const RELOAD_PERIOD_SETTING: &str = "updateNameServerAddrPeriod";
 
 /// A running broker's settings and version.
 #[derive(Clone, Copy, Debug)]
@@ -90,7 +90,7 @@ impl BrokerSettings<'_> {
     ///
     /// # Errors
     /// When the broker reports an ID other than 0.
-    pub fn check_master(&self, broker: &Broker) -> Result<(), RequestFailure> {
+    pub(crate) fn check_master(&self, broker: &Broker) -> Result<(), RequestFailure> {
         match self.id() {
             None | Some(0) => Ok(()),
             Some(_) => Err(RequestFailure {
@@ -128,7 +128,7 @@ impl BrokerSettings<'_> {
     /// The interval at which the broker reloads its name server list, in seconds. It is fixed at
     /// 120 s in versions without the setting.
     #[must_use]
-    pub fn reload_seconds(&self) -> u64 {
+    pub(crate) fn reload_seconds(&self) -> u64 {
         self.properties
             .get(RELOAD_PERIOD_SETTING)
             .and_then(|text| text.parse::<u64>().ok())
@@ -168,7 +168,7 @@ impl<'a> ObservationReader<'a> {
 
     /// Whether a query has been sent in this observation.
     #[must_use]
-    pub fn is_asked(self, query: &Query) -> bool {
+    pub(crate) fn is_asked(self, query: &Query) -> bool {
         self.seen.answer(query).is_some()
     }
 
@@ -246,7 +246,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn stateful_sets(
+    pub(crate) fn stateful_sets(
         self,
         cluster: &str,
     ) -> Result<&'a [kubernetes::StatefulSet], RequestFailure> {
@@ -261,7 +261,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When either query has no response.
-    pub fn sets_and_pods(
+    pub(crate) fn sets_and_pods(
         self,
         cluster: &str,
     ) -> Result<(&'a [kubernetes::StatefulSet], &'a [kubernetes::Pod]), RequestFailure> {
@@ -318,7 +318,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn cluster_info(self, name_server: &str) -> Result<&'a ClusterInfo, RequestFailure> {
+    pub(crate) fn cluster_info(self, name_server: &str) -> Result<&'a ClusterInfo, RequestFailure> {
         self.reply(name_server, Request::ClusterInfo, payload!(ClusterInfo))
     }
 
@@ -326,7 +326,10 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn name_server_version(self, name_server: &str) -> Result<ProductVersion, RequestFailure> {
+    pub(crate) fn name_server_version(
+        self,
+        name_server: &str,
+    ) -> Result<ProductVersion, RequestFailure> {
         Ok(self.rocketmq(name_server, Request::ClusterInfo)?.0)
     }
 
@@ -478,7 +481,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn is_named(self, broker: &str) -> Result<bool, RequestFailure> {
+    pub(crate) fn is_named(self, broker: &str) -> Result<bool, RequestFailure> {
         match self.rocketmq(broker, Request::RuntimeInformation)? {
             (version, Reply::Runtime(table)) => Ok(table
                 .get("brokerVersionDesc")
@@ -533,7 +536,10 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn consumer_offsets(self, broker: &str) -> Result<&'a ConsumerOffsets, RequestFailure> {
+    pub(crate) fn consumer_offsets(
+        self,
+        broker: &str,
+    ) -> Result<&'a ConsumerOffsets, RequestFailure> {
         self.reply(broker, Request::ConsumerOffsets, payload!(ConsumerOffsets))
     }
 
@@ -556,7 +562,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn topic_groups(
+    pub(crate) fn topic_groups(
         self,
         broker: &str,
         topic: &str,
@@ -571,7 +577,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn consume_statistics(
+    pub(crate) fn consume_statistics(
         self,
         broker: &str,
         request: Request,
@@ -583,7 +589,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn consumer_connections(
+    pub(crate) fn consumer_connections(
         self,
         broker: &str,
         group: &str,
@@ -599,7 +605,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn timer_metrics(self, broker: &str) -> Result<&'a TimerMetrics, RequestFailure> {
+    pub(crate) fn timer_metrics(self, broker: &str) -> Result<&'a TimerMetrics, RequestFailure> {
         self.reply(broker, Request::TimerMetrics, payload!(TimerMetrics))
     }
 
@@ -613,7 +619,7 @@ impl<'a> ObservationReader<'a> {
 
     /// Describes a pod for messages: its name, its node and any problem.
     #[must_use]
-    pub fn describe_pod(self, cluster: &str, name: &str) -> String {
+    pub(crate) fn describe_pod(self, cluster: &str, name: &str) -> String {
         let Ok(pods) = self.pods(cluster) else {
             return format!("pod {name}");
         };
@@ -640,7 +646,7 @@ fn another_kind(query: &Query) -> RequestFailure {
 /// The queries for the end of a broker's commit log: first its settings and, once those have shown
 /// its version, the request that suits that version.
 #[must_use]
-pub fn ask_log_end(broker: &Broker, view: ObservationReader<'_>) -> Vec<Query> {
+pub(crate) fn ask_log_end(broker: &Broker, view: ObservationReader<'_>) -> Vec<Query> {
     let mut wanted = vec![settings_query(broker)];
     if let Ok(settings) = view.settings(&broker.address) {
         let request = log_end_request(settings.version);
@@ -651,7 +657,7 @@ pub fn ask_log_end(broker: &Broker, view: ObservationReader<'_>) -> Vec<Query> {
 
 /// Parses a name server list into a set of addresses.
 #[must_use]
-pub fn list_of(list: &str) -> BTreeSet<&str> {
+pub(crate) fn list_of(list: &str) -> BTreeSet<&str> {
     list.split(';')
         .map(str::trim)
         .filter(|server| !server.is_empty())

@@ -16,7 +16,7 @@ use crate::verdict::{act, wait};
 /// Describes the resize if the size in a StatefulSet's claim template differs from `mebibytes`.
 /// `field` is the Helm value that requests the new size.
 #[must_use]
-pub fn resized<'a>(
+pub(crate) fn resized<'a>(
     set: &'a StatefulSet,
     mebibytes: u64,
     field: &'static str,
@@ -98,7 +98,7 @@ pub const UNCHANGED: &str = "volume sizes are unchanged";
 /// Plans one `expand` step for all bound PVCs and one `orphan` step per StatefulSet.
 /// With `allows_smaller`, as in a rollback, a smaller size changes only the claim template.
 #[must_use]
-pub fn plan<S>(
+pub(crate) fn plan<S>(
     resized: &[ResizedStatefulSet<'_>],
     claims: &[Pvc],
     allows_smaller: bool,

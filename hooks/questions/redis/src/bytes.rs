@@ -49,7 +49,7 @@ impl Bytes {
     /// The escaped text, truncated to `most` characters. A truncated text ends with the full length
     /// in bytes.
     #[must_use]
-    pub fn shortened(&self, most: usize) -> String {
+    pub(crate) fn shortened(&self, most: usize) -> String {
         let text = self.to_string();
         match text.char_indices().nth(most) {
             Some((end, _)) => format!("{}… ({} B)", &text[..end], self.0.len()),

@@ -53,11 +53,6 @@ pub struct ScanProgress {
 }
 
 impl ScanProgress {
-    /// Whether the scan has covered every key.
-    #[must_use]
-    pub fn is_all(self) -> bool {
-        self.keys >= self.of
-    }
 }
 
 /// A callback that receives the progress of a scan.

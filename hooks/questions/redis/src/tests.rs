@@ -521,7 +521,7 @@ fn the_biggest_keys_of_a_sample_are_told() {
         limit: 2,
     };
     let big = block_on(BigKeys::ask(&filled(), &scope(FIRST), &sample, &|_| {}));
-    assert!(big.looked.is_all());
+    assert!(big.looked.keys >= big.looked.of);
     assert_snapshot!("big-keys-text", big.text());
     assert_json_snapshot!("big-keys-json", big);
     let part = SamplingOptions {

@@ -287,25 +287,6 @@ fn read<'a>(api: &'a dyn DynApi, place: &'a ReleaseRef) -> BoxFuture<'a, Result<
     })
 }
 
-/// Lists the objects of one kind that match a label selector, sorted by name.
-///
-/// # Errors
-/// If the caller may not list the objects.
-pub async fn objects<T: DeserializeOwned + k8s_openapi::Metadata<Ty = ObjectMeta>>(
-    api: &impl Api,
-    (group, kind): (&str, &str),
-    namespace: &str,
-    labels: &str,
-) -> Result<Vec<T>> {
-    let objects =
-        ResourceApi::<T, UserFacingError>::at(api, &path(group, Some(namespace), kind), kind);
-    let mut objects = objects
-        .select(ListParams::default().labels(labels), Some)
-        .await?;
-    objects.sort_by(|left, right| left.metadata().name.cmp(&right.metadata().name));
-    Ok(objects)
-}
-
 fn name_of(metadata: &ObjectMeta) -> String {
     metadata.name.clone().unwrap_or_default()
 }

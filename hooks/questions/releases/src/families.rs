@@ -29,7 +29,7 @@ pub fn of_chart(chart: &str) -> Option<&'static Family> {
 
 /// Whether a chart only runs an operation and has no pods of its own.
 #[must_use]
-pub fn is_operation_chart(chart: &str) -> bool {
+pub(crate) fn is_operation_chart(chart: &str) -> bool {
     FAMILIES
         .iter()
         .any(|family| family.operation_charts.contains(&chart))

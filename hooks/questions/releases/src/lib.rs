@@ -16,7 +16,6 @@
 //! | What logs and bug reports mask | `logs/patterns.rs`, with a line in `planted.log` |
 
 pub mod access;
-pub mod actions;
 pub mod api;
 pub mod backup_jobs;
 pub mod commit_log;

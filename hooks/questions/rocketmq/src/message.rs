@@ -11,7 +11,7 @@ use midships_client_rocketmq::StoredMessage;
 use serde::Serialize;
 
 /// The property with the ID that the producer has given a message. Retries and dead letters keep it.
-pub const ID: &str = "UNIQ_KEY";
+pub(crate) const ID: &str = "UNIQ_KEY";
 /// The most bytes of a body that are shown.
 const LONGEST_BODY: usize = 64 << 10;
 

@@ -28,7 +28,7 @@ const MAX_LINES: usize = 10;
 ///
 /// # Errors
 /// When a file cannot be read or the chart is unknown.
-pub fn run(
+pub(crate) fn run(
     options: &arguments::ChangeOptions,
     printer: &mut Printer<'_>,
 ) -> Result<CommandOutcome, Error> {

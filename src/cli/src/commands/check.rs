@@ -55,7 +55,7 @@ impl CheckedFile {
 ///
 /// # Errors
 /// When a file cannot be read or the chart is unknown.
-pub fn run(
+pub(crate) fn run(
     options: &arguments::CheckOptions,
     printer: &mut Printer<'_>,
 ) -> Result<CommandOutcome, Error> {

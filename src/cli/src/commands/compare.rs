@@ -23,7 +23,7 @@ const MAX_NAMED: usize = 10;
 ///
 /// # Errors
 /// When a file cannot be read, or the previous offering is invalid.
-pub fn run(
+pub(crate) fn run(
     previous: &Path,
     options: &arguments::OfferingOptions,
     printer: &mut Printer<'_>,

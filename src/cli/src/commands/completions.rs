@@ -16,7 +16,7 @@ use crate::arguments::{Arguments, CompletionsOptions};
 use crate::printer::Printer;
 
 /// The first argument with which the scripts ask for names. The second is the command line up to the cursor.
-pub const NAMES_REQUEST: &str = "__complete";
+pub(crate) const NAMES_REQUEST: &str = "__complete";
 /// How long completion waits for the cluster.
 const TIMEOUT: Duration = Duration::from_secs(2);
 /// Marks the word to complete, so that the parser tells which argument it is.
@@ -26,7 +26,7 @@ const CURSOR: char = '\0';
 ///
 /// # Errors
 /// When standard output is closed or full.
-pub fn run(
+pub(crate) fn run(
     options: &CompletionsOptions,
     printer: &mut Printer<'_>,
 ) -> Result<CommandOutcome, Error> {
@@ -105,7 +105,7 @@ complete -c midships -n __midships_names -s n -l namespace -x -a '$__midships_na
 
 /// The names that complete a script's command line, or `None` if its last word is neither an existing release nor a namespace. The list
 /// is empty after an error or the timeout.
-pub fn names(program: Command, line: &str) -> Option<BTreeSet<String>> {
+pub(crate) fn names(program: Command, line: &str) -> Option<BTreeSet<String>> {
     let (typed, arguments) = names_query(program, line)?;
     let output = kubectl(&arguments).unwrap_or_default();
     let names = output
@@ -115,7 +115,7 @@ pub fn names(program: Command, line: &str) -> Option<BTreeSet<String>> {
 }
 
 /// The start of the wanted name, and the arguments with which kubectl lists such names.
-pub fn names_query(program: Command, line: &str) -> Option<(String, Vec<String>)> {
+pub(crate) fn names_query(program: Command, line: &str) -> Option<(String, Vec<String>)> {
     let line = format!("{}{CURSOR}", line.replace(['\'', '"'], ""));
     let words = line.split_whitespace();
     words

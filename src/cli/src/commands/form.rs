@@ -14,7 +14,7 @@ const CONSOLE: &str = "midships-console";
 ///
 /// # Errors
 /// If the console cannot be started.
-pub fn run(options: &arguments::FormOptions) -> Result<CommandOutcome, Error> {
+pub(crate) fn run(options: &arguments::FormOptions) -> Result<CommandOutcome, Error> {
     let sibling = env::current_exe().map(|path| path.with_file_name(CONSOLE));
     let program = sibling.ok().filter(|path| path.is_file());
     let mut command = Command::new(program.unwrap_or_else(|| CONSOLE.into()));

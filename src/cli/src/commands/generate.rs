@@ -14,7 +14,7 @@ use crate::printer::Printer;
 ///
 /// # Errors
 /// When the chart is unknown, a user's file would be overwritten, or a file cannot be read or written.
-pub fn run(
+pub(crate) fn run(
     options: &arguments::GenerateOptions,
     printer: &mut Printer<'_>,
 ) -> Result<CommandOutcome, Error> {

@@ -11,7 +11,7 @@ use crate::printer::Printer;
 ///
 /// # Errors
 /// When a file cannot be read or written, or the program cannot run in an image made from scratch.
-pub fn run(
+pub(crate) fn run(
     options: &arguments::ImageOptions,
     printer: &mut Printer<'_>,
 ) -> Result<CommandOutcome, Error> {

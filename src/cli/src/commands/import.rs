@@ -15,7 +15,7 @@ use crate::printer::Printer;
 ///
 /// # Errors
 /// When a file cannot be read or holds nothing to import.
-pub fn run(
+pub(crate) fn run(
     arguments: &arguments::ImportOptions,
     printer: &mut Printer<'_>,
 ) -> Result<CommandOutcome, Error> {

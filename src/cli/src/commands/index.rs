@@ -22,7 +22,7 @@ const FILE: &str = "index.yaml";
 ///
 /// # Errors
 /// When the URL is invalid, an archive is not a chart, or an indexed version would change. Nothing is written in that case.
-pub fn run(
+pub(crate) fn run(
     options: &arguments::IndexOptions,
     printer: &mut Printer<'_>,
 ) -> Result<CommandOutcome, Error> {

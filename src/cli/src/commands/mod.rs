@@ -1,24 +1,24 @@
 //! The `midships` subcommands, one module each, and their shared error type.
 
-pub mod change;
-pub mod check;
-pub mod compare;
-pub mod completions;
-pub mod form;
-pub mod generate;
+pub(crate) mod change;
+pub(crate) mod check;
+pub(crate) mod compare;
+pub(crate) mod completions;
+pub(crate) mod form;
+pub(crate) mod generate;
 mod helm;
-pub mod image;
-pub mod import;
-pub mod index;
-pub mod install;
-pub mod offering;
+pub(crate) mod image;
+pub(crate) mod import;
+pub(crate) mod index;
+pub(crate) mod install;
+pub(crate) mod offering;
 mod output;
 mod own_images;
-pub mod package;
-pub mod post_render;
-pub mod publish;
+pub(crate) mod package;
+pub(crate) mod post_render;
+pub(crate) mod publish;
 mod set_flags;
-pub mod upgrade;
+pub(crate) mod upgrade;
 
 use std::fs;
 use std::io;
@@ -31,7 +31,7 @@ use crate::input;
 
 /// The outcome of a command that ran to completion. It determines the exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CommandOutcome {
+pub(crate) enum CommandOutcome {
     /// The command succeeded.
     Done,
     /// The command found differences or refused its input, and has already reported them.
@@ -43,7 +43,7 @@ pub enum CommandOutcome {
 /// An error that prevented a command from completing.
 #[derive(Debug, Snafu)]
 #[snafu(visibility(pub(self)))]
-pub enum Error {
+pub(crate) enum Error {
     /// The current directory cannot be determined.
     #[snafu(display("unable to find the current directory: {source}; pass --out"))]
     Directory {

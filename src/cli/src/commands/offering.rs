@@ -18,7 +18,7 @@ use crate::printer::Printer;
 use crate::{arguments, input};
 
 /// The chart that values are validated against.
-pub enum TargetChart {
+pub(crate) enum TargetChart {
     /// A built-in chart, by name.
     Chart(String),
     /// A chart defined by an offering file.
@@ -30,7 +30,7 @@ impl TargetChart {
     ///
     /// # Errors
     /// When neither is given, or the offering file is unreadable or invalid.
-    pub fn of(
+    pub(crate) fn of(
         options: &arguments::TargetOptions,
         printer: &mut Printer<'_>,
     ) -> Result<Self, Error> {
@@ -48,7 +48,7 @@ impl TargetChart {
 
     /// The name of the chart.
     #[must_use]
-    pub fn chart(&self) -> &str {
+    pub(crate) fn chart(&self) -> &str {
         match self {
             Self::Chart(name) => name,
             Self::Offering(offering) => offering.name(),
@@ -59,7 +59,7 @@ impl TargetChart {
     ///
     /// # Errors
     /// When the chart is unknown.
-    pub fn validate(
+    pub(crate) fn validate(
         &self,
         text: &str,
         release: Option<&HelmRelease>,
@@ -75,7 +75,7 @@ impl TargetChart {
     ///
     /// # Errors
     /// When the chart is unknown.
-    pub fn without_effect(&self, text: &str) -> Result<Vec<Finding>, Error> {
+    pub(crate) fn without_effect(&self, text: &str) -> Result<Vec<Finding>, Error> {
         match self {
             Self::Chart(chart) => generate::without_effect(chart, text).context(ValidateSnafu),
             Self::Offering(offering) => Ok(offering.without_effect(text)),
@@ -83,7 +83,7 @@ impl TargetChart {
     }
 
     /// Returns a warning if the values select a server version that gets no more security fixes.
-    pub fn end_of_life(&self, text: &str) -> Result<Vec<Finding>, Error> {
+    pub(crate) fn end_of_life(&self, text: &str) -> Result<Vec<Finding>, Error> {
         match self {
             Self::Chart(chart) => generate::end_of_life(chart, text).context(ValidateSnafu),
             Self::Offering(offering) => Ok(offering.end_of_life(text)),
@@ -91,7 +91,7 @@ impl TargetChart {
     }
 
     /// Returns findings for the directives that would prevent a Redis server from starting.
-    pub fn rejected_directives(&self, text: &str) -> Result<Vec<Finding>, Error> {
+    pub(crate) fn rejected_directives(&self, text: &str) -> Result<Vec<Finding>, Error> {
         match self {
             Self::Chart(chart) => generate::rejected_directives(chart, text).context(ValidateSnafu),
             Self::Offering(offering) => Ok(offering.rejected_directives(text)),
@@ -102,7 +102,7 @@ impl TargetChart {
     ///
     /// # Errors
     /// When the chart is unknown.
-    pub fn forbidden_changes(&self, old: &str, new: &str) -> Result<Vec<Finding>, Error> {
+    pub(crate) fn forbidden_changes(&self, old: &str, new: &str) -> Result<Vec<Finding>, Error> {
         match self {
             Self::Chart(chart) => {
                 generate::forbidden_changes(chart, old, new).context(ValidateSnafu)
@@ -115,7 +115,7 @@ impl TargetChart {
     ///
     /// # Errors
     /// When the chart is unknown.
-    pub fn change(&self, old: &str, new: &str) -> Result<ChangePreview, Error> {
+    pub(crate) fn change(&self, old: &str, new: &str) -> Result<ChangePreview, Error> {
         match self {
             Self::Chart(chart) => generate::change(chart, old, new),
             Self::Offering(offering) => offering.change(old, new),
@@ -128,7 +128,7 @@ impl TargetChart {
 ///
 /// # Errors
 /// When a file cannot be read or written, or the output would replace a chart that was not generated from an offering.
-pub fn run(
+pub(crate) fn run(
     options: &arguments::OfferingOptions,
     printer: &mut Printer<'_>,
 ) -> Result<CommandOutcome, Error> {
@@ -170,7 +170,7 @@ pub fn run(
 ///
 /// # Errors
 /// When the file cannot be read.
-pub fn of_options(
+pub(crate) fn of_options(
     options: &arguments::OfferingOptions,
     printer: &mut Printer<'_>,
 ) -> Result<Option<Offering>, Error> {
@@ -197,7 +197,11 @@ pub fn of_options(
 ///
 /// # Errors
 /// When the file cannot be read.
-pub fn warn(offering: &Offering, path: &Path, printer: &mut Printer<'_>) -> Result<(), Error> {
+pub(crate) fn warn(
+    offering: &Offering,
+    path: &Path,
+    printer: &mut Printer<'_>,
+) -> Result<(), Error> {
     if !offering.warnings().is_empty() {
         let (text, file) = (read_text(path)?, path.display().to_string());
         printer.note(generate::render(
@@ -214,7 +218,7 @@ pub fn warn(offering: &Offering, path: &Path, printer: &mut Printer<'_>) -> Resu
 const MARK: &str = "templates/_offering.tpl";
 
 /// The errors of an invalid offering file.
-pub struct InvalidOffering {
+pub(crate) struct InvalidOffering {
     /// The findings, rendered for the terminal.
     shown: String,
     file: String,
@@ -233,7 +237,7 @@ impl InvalidOffering {
 ///
 /// # Errors
 /// When the file is unreadable or invalid.
-pub fn read_valid_offering(
+pub(crate) fn read_valid_offering(
     path: &Path,
     images: &[MidshipsImage],
     docs: Option<&DocsUrl>,

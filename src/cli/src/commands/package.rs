@@ -21,7 +21,7 @@ use crate::printer::Printer;
 ///
 /// # Errors
 /// When a chart cannot be packed or a file cannot be written.
-pub fn run(
+pub(crate) fn run(
     options: &arguments::PackageOptions,
     printer: &mut Printer<'_>,
 ) -> Result<CommandOutcome, Error> {
@@ -82,7 +82,7 @@ fn is_midships_chart(path: &Path) -> bool {
 ///
 /// # Errors
 /// When a chart name is unknown, an offering file is unreadable or invalid, or a chart cannot be generated.
-pub fn selected_charts(
+pub(crate) fn selected_charts(
     options: &arguments::ChartSelection,
     images: &[MidshipsImage],
     printer: &mut Printer<'_>,
@@ -144,7 +144,7 @@ fn warn_of_placeholders(charts: &[Chart], printer: &mut Printer<'_>) {
 }
 
 /// The chart with this name.
-pub fn named<'a>(charts: &'a [Chart], name: &str) -> Result<&'a Chart, Error> {
+pub(crate) fn named<'a>(charts: &'a [Chart], name: &str) -> Result<&'a Chart, Error> {
     let found = charts.iter().find(|chart| chart.name == name);
     found.with_context(|| {
         let known: Vec<&str> = charts.iter().map(|chart| chart.name.as_str()).collect();
@@ -154,7 +154,7 @@ pub fn named<'a>(charts: &'a [Chart], name: &str) -> Result<&'a Chart, Error> {
 }
 
 /// Packages generated charts as Helm archives, in memory.
-pub fn pack(charts: &[Chart], created: Timestamp) -> Result<Vec<Package>, Error> {
+pub(crate) fn pack(charts: &[Chart], created: Timestamp) -> Result<Vec<Package>, Error> {
     charts
         .iter()
         .map(|chart| {

@@ -17,7 +17,7 @@ use crate::{arguments, input};
 ///
 /// # Errors
 /// When the policy or lock file is unreadable or invalid, or the manifests are not valid YAML or violate the policy.
-pub fn run(
+pub(crate) fn run(
     options: &arguments::PostRenderOptions,
     printer: &mut Printer<'_>,
 ) -> Result<CommandOutcome, Error> {

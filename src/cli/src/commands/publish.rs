@@ -32,7 +32,7 @@ const HELM_CONFIG: &str = if cfg!(target_os = "macos") {
 ///
 /// # Errors
 /// When an input is invalid, a tag already has different content (nothing is pushed in that case), or the registry does not respond.
-pub fn run(
+pub(crate) fn run(
     options: &arguments::PublishOptions,
     printer: &mut Printer<'_>,
 ) -> Result<CommandOutcome, Error> {

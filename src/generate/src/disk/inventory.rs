@@ -13,9 +13,6 @@ use sha2::{Digest, Sha256};
 /// A stand-in chart name for the schema files that belong to no chart. No real chart can have this
 /// name.
 pub(super) const SHARED: &str = "_shared";
-/// The digests of the files that the first midships release generated, in `sha256sum` format. That
-/// release did not record which files it wrote. Never regenerate this file.
-const FIRST_RELEASE: &str = include_str!("first-release.sha256");
 
 /// The files written for one chart.
 #[derive(Debug, Default, Deserialize, Serialize)]
@@ -48,16 +45,6 @@ impl GeneratedFileList {
         Some(inventory)
     }
 
-    /// The list of files that the first midships release wrote for a built-in chart. That release
-    /// did not record the list itself.
-    pub(super) fn first_release(owner: &str) -> Self {
-        let files = first_release_files().filter(|(_, path)| owner_of(path) == Some(owner));
-        Self {
-            files: files
-                .map(|(digest, path)| (path.to_owned(), digest.to_owned()))
-                .collect(),
-        }
-    }
 
     /// Serializes the list of generated files for storage on disk.
     pub(super) fn to_bytes(&self) -> Vec<u8> {
@@ -72,24 +59,7 @@ impl GeneratedFileList {
     }
 }
 
-fn first_release_files() -> impl Iterator<Item = (&'static str, &'static str)> {
-    FIRST_RELEASE
-        .lines()
-        .filter_map(|line| line.split_once("  "))
-}
 
-/// Whether midships generated this template, for an offering whose generated files were not
-/// recorded. The content differs between offerings, so it is recognized by the named templates that
-/// it defines or includes, not by a digest.
-pub(super) fn is_offering_template(owner: &str, template: &str, content: &[u8]) -> bool {
-    let text = String::from_utf8_lossy(content);
-    let suffix = format!("/templates/{template}");
-    let known = template == "_offering.tpl"
-        || first_release_files().any(|(_, path)| path.ends_with(&suffix));
-    known
-        && (text.starts_with(&format!("{{{{- include \"{owner}.complete\" . -}}}}\n"))
-            || (template.starts_with('_') && text.contains(&format!("define \"{owner}."))))
-}
 
 /// The chart that `charts/NAME/…` or `schemas/NAME.KIND.json` belongs to, or [`SHARED`] for `schemas/NAME.json`.
 pub(super) fn owner_of(path: &str) -> Option<&str> {

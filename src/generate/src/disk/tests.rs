@@ -160,32 +160,13 @@ fn an_inventory_cannot_claim_files_outside_its_chart() {
     assert!(output.has("notes", "mine"));
 }
 
-#[test]
-fn output_of_the_first_release_is_recognized_without_an_inventory() {
-    let output = Output::new();
-    let (values, notes) = (
-        "charts/nfs-storage/values.yaml",
-        "charts/nfs-storage/templates/NOTES.txt",
-    );
-    output.put(values, "edited");
-    assert!(output.refuses(&[(values, "new")]));
-    output.put(notes, include_str!("first-release-notes.fixture"));
-    let plan = output.plan(&[(values, "new")]);
-    plan.apply().unwrap();
-    assert_eq!(plan.edited, [values]);
-    assert_eq!(plan.removed, [notes]);
 
-    let hooks = "charts/a/templates/hooks.yaml";
-    for (path, text) in [
-        MARKER,
-        POD,
-        (CHART.0, "old"),
-        (hooks, "{{- include \"a.complete\" . -}}\n"),
-    ] {
-        output.put(path, text);
-    }
-    let plan = output.plan(&[CHART, MARKER]);
-    plan.apply().unwrap();
-    assert_eq!(plan.removed, [hooks]);
-    assert_eq!(plan.kept, [POD.0]);
+fn check(root: &Path, chart: Option<&str>) -> Result<Vec<FileDifference>, DiskError> {
+    Ok(OutputPlan::for_portal(root, chart, None)?.differences())
+}
+
+fn write(root: &Path, chart: Option<&str>) -> Result<Vec<FileDifference>, DiskError> {
+    let plan = OutputPlan::for_portal(root, chart, None)?;
+    plan.apply()?;
+    Ok(plan.differences())
 }

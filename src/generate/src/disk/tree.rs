@@ -21,9 +21,6 @@ impl OutputDirectory {
         }
     }
 
-    pub(super) fn exists(&self, path: &str) -> bool {
-        self.0.join(path).exists()
-    }
 
     pub(super) fn is_symlink(&self, path: &str) -> bool {
         self.0.join(path).is_symlink()

@@ -435,7 +435,7 @@ impl Offering {
         }
     }
 
-    /// Returns the mismatches between the templates and the fields, as [`crate::lint()`] does.
+    /// Returns the mismatches between the templates and the fields.
     ///
     /// # Errors
     /// When a template cannot be read.

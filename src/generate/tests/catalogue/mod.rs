@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 /// A mistake in values.
 #[derive(Clone, Copy, Debug)]
-pub struct Mistake {
+pub(crate) struct Mistake {
     /// Its name in the file of Helm's answers.
     pub name: &'static str,
     /// What was done wrong, in words.
@@ -71,7 +71,7 @@ impl Mistake {
 const AMOUNT: &str = "a quantity such as 512Mi";
 
 /// The mistakes, kind by kind.
-pub const MISTAKES: &[(&str, &[Mistake])] = &[
+pub(crate) const MISTAKES: &[(&str, &[Mistake])] = &[
     ("Field names and nesting", FIELDS),
     ("Types", TYPES),
     ("Units", UNITS),
@@ -996,13 +996,13 @@ const PAIRS: &[Mistake] = &[
 ];
 
 /// Every mistake.
-pub fn all() -> impl Iterator<Item = &'static Mistake> {
+pub(crate) fn all() -> impl Iterator<Item = &'static Mistake> {
     MISTAKES.iter().flat_map(|(_, mistakes)| *mistakes)
 }
 
 /// What one version of Helm says about a mistake.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub struct Answer {
+pub(crate) struct Answer {
     /// Whether it would install the chart with these values.
     pub is_taken: bool,
     /// The chart's own message, or the stage at which Helm failed.
@@ -1010,19 +1010,19 @@ pub struct Answer {
 }
 
 /// What Helm 3 and Helm 4 say about each mistake.
-pub type Answers = BTreeMap<String, [Answer; 2]>;
+pub(crate) type Answers = BTreeMap<String, [Answer; 2]>;
 
 /// The file of Helm's answers: the tests with Helm write it, the others read it.
-pub const ANSWERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/catalogue/helm.json");
+pub(crate) const ANSWERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/catalogue/helm.json");
 
 /// Helm's answers as they were last written.
-pub fn answers() -> Answers {
+pub(crate) fn answers() -> Answers {
     let text = std::fs::read_to_string(ANSWERS).unwrap_or_else(|_| "{}".to_owned());
     serde_json::from_str(&text).unwrap()
 }
 
 /// Compares a file with what it should hold; with `MIDSHIPS_UPDATE=1` in the environment, writes it instead.
-pub fn is_current(path: &str, wanted: &str) {
+pub(crate) fn is_current(path: &str, wanted: &str) {
     if std::env::var("MIDSHIPS_UPDATE").is_ok_and(|value| value == "1") {
         std::fs::write(path, wanted).unwrap();
     }

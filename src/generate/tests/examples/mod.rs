@@ -10,7 +10,7 @@ fn directory() -> PathBuf {
 }
 
 /// The files with their texts, by name.
-pub fn texts() -> Vec<(PathBuf, String)> {
+pub(crate) fn texts() -> Vec<(PathBuf, String)> {
     let mut files: Vec<PathBuf> = std::fs::read_dir(directory())
         .unwrap()
         .map(|entry| entry.unwrap().path())
@@ -29,13 +29,13 @@ pub fn texts() -> Vec<(PathBuf, String)> {
 
 /// A file as JSON.
 #[allow(dead_code, reason = "not all tests look at the text")]
-pub fn value(text: &str) -> Value {
+pub(crate) fn value(text: &str) -> Value {
     serde_yaml::from_str(text).unwrap()
 }
 
 /// The offering of a text that makes sense.
 #[allow(dead_code, reason = "not all tests have texts of their own")]
-pub fn sound(text: &str) -> Offering {
+pub(crate) fn sound(text: &str) -> Offering {
     match Offering::read(text, None, &[]).unwrap() {
         OfferingReadResult::Offering(offering) => *offering,
         OfferingReadResult::Refused(findings) => panic!("{text}\n{findings:#?}"),
@@ -43,7 +43,7 @@ pub fn sound(text: &str) -> Offering {
 }
 
 /// All examples.
-pub fn all() -> Vec<Offering> {
+pub(crate) fn all() -> Vec<Offering> {
     let read = |(path, text): (PathBuf, String)| {
         let icon = icon_of(&text).map(|name| Icon {
             bytes: std::fs::read(path.with_file_name(&name)).unwrap(),
@@ -59,7 +59,7 @@ pub fn all() -> Vec<Offering> {
 
 /// The example of a name.
 #[allow(dead_code, reason = "not all tests look for one")]
-pub fn named(name: &str) -> Offering {
+pub(crate) fn named(name: &str) -> Offering {
     all()
         .into_iter()
         .find(|offering| offering.name() == name)

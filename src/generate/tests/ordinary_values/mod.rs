@@ -14,14 +14,14 @@ use super::{
 };
 
 /// Parses rendered manifests. A duplicate key fails the test.
-pub fn parse(rendered: &str) -> Vec<Value> {
+pub(crate) fn parse(rendered: &str) -> Vec<Value> {
     let mut objects: Vec<Value> = serde_yaml::from_str_multiple(rendered).unwrap();
     objects.retain(Value::is_object);
     objects
 }
 
 /// The pods and pod templates among the objects.
-pub fn pods(objects: &[Value]) -> Vec<&Value> {
+pub(crate) fn pods(objects: &[Value]) -> Vec<&Value> {
     let paths = ["", "/spec/template", "/spec/jobTemplate/spec/template"];
     let candidates = objects
         .iter()
@@ -35,13 +35,13 @@ pub fn pods(objects: &[Value]) -> Vec<&Value> {
 }
 
 /// A pod's init containers and containers.
-pub fn containers(pod: &Value) -> Vec<&Value> {
+pub(crate) fn containers(pod: &Value) -> Vec<&Value> {
     let lists = ["initContainers", "containers"].map(|key| pod["spec"][key].as_array());
     lists.into_iter().flatten().flatten().collect()
 }
 
 /// Valid values of a chart with its optional workloads enabled.
-pub fn all_workloads(model: &ChartModel) -> Value {
+pub(crate) fn all_workloads(model: &ChartModel) -> Value {
     let mut values: Value = serde_yaml::from_str(least(model)).unwrap();
     let description = model.description().unwrap();
     for path in ["haproxy.enabled", "proxy.enabled", "metrics.enabled"] {
@@ -53,7 +53,7 @@ pub fn all_workloads(model: &ChartModel) -> Value {
 }
 
 /// The JSON in the first `ConfigMap` that has the key.
-pub fn stored(objects: &[Value], key: &str) -> Value {
+pub(crate) fn stored(objects: &[Value], key: &str) -> Value {
     let text = objects
         .iter()
         .find_map(|object| object["data"][key].as_str());
@@ -61,7 +61,7 @@ pub fn stored(objects: &[Value], key: &str) -> Value {
 }
 
 /// Renders valid values, and asserts that the hook receives what `merged` computes.
-pub fn render(chart: &str, program: &str, root: &Path, values: &str) -> Vec<Value> {
+pub(crate) fn render(chart: &str, program: &str, root: &Path, values: &str) -> Vec<Value> {
     assert_eq!(
         validate(chart, values, None).unwrap(),
         [],

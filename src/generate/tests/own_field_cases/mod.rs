@@ -61,14 +61,14 @@ const TEXTS: [&str; 12] = [
 ];
 
 /// An offering whose ConfigMap `own` has each field in quotes.
-pub struct Case {
+pub(crate) struct Case {
     pub offering: Offering,
     /// In each round, a value for each field.
     pub rounds: Vec<Map<String, Value>>,
 }
 
 impl Case {
-    pub fn new(seed: u64) -> Self {
+    pub(crate) fn new(seed: u64) -> Self {
         let mut random = Rng::with_seed(seed);
         let (mut fields, mut data) = (Vec::new(), Vec::new());
         let mut rounds = vec![Map::new(); ROUNDS];
@@ -102,7 +102,7 @@ impl Case {
     }
 
     /// The fields that `check` refuses.
-    pub fn refused(&self, values: &Map<String, Value>) -> Vec<String> {
+    pub(crate) fn refused(&self, values: &Map<String, Value>) -> Vec<String> {
         let findings = self.offering.validate(&yaml(&json!(values)), None).unwrap();
         let paths: Vec<String> = findings.into_iter().map(|finding| finding.path).collect();
         assert!(
@@ -118,7 +118,7 @@ impl Case {
 }
 
 /// JSON that is also YAML, which takes some characters for line breaks.
-pub fn yaml(value: &Value) -> String {
+pub(crate) fn yaml(value: &Value) -> String {
     value
         .to_string()
         .replace('\u{85}', r"\u0085")

@@ -109,6 +109,7 @@ impl Pod {
         let at = root.path().display().to_string();
         for (chart, name) in [
             ("redis", "server.sh"),
+            ("redis", "aof.sh"),
             ("redis", "standby.sh"),
             ("redis-sentinel", "sentinels.sh"),
             ("redis-sentinel", "server-of-set.sh"),

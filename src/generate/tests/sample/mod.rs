@@ -8,7 +8,7 @@ const VARIABLE: &str = "MIDSHIPS_SAMPLE";
 
 /// Every `stride`th case, and at least one. The seed and the caller's position select the first, so tests get different samples.
 #[track_caller]
-pub fn one_in<T>(stride: usize, cases: impl IntoIterator<Item = T>) -> Vec<T> {
+pub(crate) fn one_in<T>(stride: usize, cases: impl IntoIterator<Item = T>) -> Vec<T> {
     let cases: Vec<T> = cases.into_iter().collect();
     let Ok(seed) = std::env::var(VARIABLE) else {
         return cases;
@@ -23,6 +23,6 @@ pub fn one_in<T>(stride: usize, cases: impl IntoIterator<Item = T>) -> Vec<T> {
 
 /// One of the cases.
 #[track_caller]
-pub fn one_of<T>(cases: Vec<T>) -> Vec<T> {
+pub(crate) fn one_of<T>(cases: Vec<T>) -> Vec<T> {
     one_in(usize::MAX, cases)
 }

@@ -7,7 +7,7 @@ use super::sample;
 
 /// The installed shells, or one of them in a sample.
 #[track_caller]
-pub fn shells() -> Vec<Vec<&'static str>> {
+pub(crate) fn shells() -> Vec<Vec<&'static str>> {
     static INSTALLED: LazyLock<Vec<Vec<&str>>> = LazyLock::new(|| {
         let all = [
             vec!["sh"],

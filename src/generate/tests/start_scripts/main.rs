@@ -34,16 +34,21 @@ impl Pod {
 
     /// The same, after commands that set what the file needs.
     fn run_with(&self, setup: &str, file: &str, function: Option<&str>, commands: &str) -> Output {
-        let mut script = fs::read_to_string(
-            Path::new(env!("CARGO_MANIFEST_DIR"))
-                .join("../..")
-                .join(file),
-        )
-        .unwrap();
-        if let Some(name) = function {
-            let rest = &script[script.find(&format!("{name}() {{")).unwrap()..];
-            script = rest[..rest.find("\n}\n").unwrap() + 3].to_owned();
-        }
+        let read = |file: &str, function: Option<&str>| {
+            let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+            let script = fs::read_to_string(root.join(file)).unwrap();
+            function.map_or(script.clone(), |name| {
+                let rest = &script[script.find(&format!("{name}() {{")).unwrap()..];
+                rest[..rest.find("\n}\n").unwrap() + 3].to_owned()
+            })
+        };
+        let server = "charts/redis/scripts/server.sh";
+        let mut script = if file.contains("rocketmq") {
+            read("charts/rocketmq/scripts/store.sh", Some("write_record"))
+        } else {
+            read(server, Some("write_record")) + &read(server, Some("flush"))
+        };
+        script += &read(file, function);
         for place in [
             "/data",
             "/config/",

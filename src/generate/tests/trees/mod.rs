@@ -50,7 +50,7 @@ const GIVEN: u64 = 32;
 const TRIES: usize = 40;
 
 /// A source of numbers: the generator `SplitMix64`, which needs no more than a seed.
-pub struct Numbers(pub u64);
+pub(crate) struct Numbers(pub u64);
 
 impl Numbers {
     fn next(&mut self) -> u64 {
@@ -77,7 +77,11 @@ impl Numbers {
 }
 
 /// Values as a person gives them. `refused` is what the chart refuses of its defaults.
-pub fn given(description: &ChartDescription, refused: &[Finding], numbers: &mut Numbers) -> Value {
+pub(crate) fn given(
+    description: &ChartDescription,
+    refused: &[Finding],
+    numbers: &mut Numbers,
+) -> Value {
     let mut values = json!({});
     let fields = description.fields();
     for field in &fields {
@@ -117,7 +121,7 @@ pub fn given(description: &ChartDescription, refused: &[Finding], numbers: &mut 
 }
 
 /// Puts a value at a path.
-pub fn put(values: &mut Value, path: &str, value: Value) {
+pub(crate) fn put(values: &mut Value, path: &str, value: Value) {
     let mut place = values;
     for step in path.split('.') {
         // A mistake may stand where a group belongs.
@@ -133,7 +137,7 @@ pub fn put(values: &mut Value, path: &str, value: Value) {
 }
 
 /// A value that is good by itself.
-pub fn good(field: &FieldDescription<'_>, numbers: &mut Numbers) -> Value {
+pub(crate) fn good(field: &FieldDescription<'_>, numbers: &mut Numbers) -> Value {
     let validator = jsonschema::validator_for(field.schema).unwrap();
     let tries = iter::repeat_with(|| any(field.schema, numbers)).take(TRIES);
     let mut good = tries.filter(|value| validator.is_valid(value));

@@ -36,7 +36,7 @@ pub(crate) struct ParsedInput {
 }
 
 impl ParsedInput {
-    pub fn read(files: &[(String, Vec<u8>)], options: &Options) -> Result<Self, Error> {
+    pub(crate) fn read(files: &[(String, Vec<u8>)], options: &Options) -> Result<Self, Error> {
         let mut input = Self::default();
         for (name, bytes) in files {
             let documents = parse::file(name, bytes, &mut input.warnings)?;
@@ -202,7 +202,7 @@ impl ParsedInput {
     }
 
     /// Selects the first deployment that matches `--from` and `--key`.
-    pub fn select(&self, options: &Options) -> Result<&SourceDeployment, Error> {
+    pub(crate) fn select(&self, options: &Options) -> Result<&SourceDeployment, Error> {
         ensure!(!self.deployments.is_empty(), UndetectedSnafu);
         let selected = self
             .deployments
@@ -231,7 +231,7 @@ impl ParsedInput {
 
     /// Records a report status for the input keys that do not belong to the imported release or
     /// resource.
-    pub fn finish(&self, options: &Options) {
+    pub(crate) fn finish(&self, options: &Options) {
         for other in &self.deployments {
             let note = format!(
                 "belongs to another deployment; import each with --key, this one with --key {}",

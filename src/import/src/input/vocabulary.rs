@@ -154,17 +154,17 @@ pub(super) struct MatchScore {
 }
 
 impl MatchScore {
-    pub fn is_bitnami(&self) -> bool {
+    pub(crate) fn is_bitnami(&self) -> bool {
         self.source.is_some_and(|one| one.bitnami_chart().is_some())
     }
 
-    pub const fn has_several_proofs(&self) -> bool {
+    pub(crate) const fn has_several_proofs(&self) -> bool {
         self.proof >= 2 * PROOF
     }
 
     /// Whether the keys that only this chart has are enough to identify it. A single key that users
     /// of other charts often set by mistake is not.
-    pub const fn is_conclusive(&self) -> bool {
+    pub(crate) const fn is_conclusive(&self) -> bool {
         self.proof > COMMON
     }
 }

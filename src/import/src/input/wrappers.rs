@@ -35,7 +35,7 @@ pub(super) struct ReleaseExtractor<'a> {
 }
 
 impl ReleaseExtractor<'_> {
-    pub fn releases(&mut self, object: &InputKey) -> Result<Vec<ExtractedRelease>, Error> {
+    pub(crate) fn releases(&mut self, object: &InputKey) -> Result<Vec<ExtractedRelease>, Error> {
         let spec = object.at("spec.template.spec spec");
         match object.child("kind").text().as_str() {
             "HelmRelease" | "HelmChart" => Ok(vec![self.flux(object, &spec)?]),

@@ -37,7 +37,7 @@ pub(super) struct TopologyEntry<'a> {
 }
 
 impl<'a> TopologyEntry<'a> {
-    pub fn new(key: &'a InputKey, list: &str, fields: FieldMappings) -> Self {
+    pub(crate) fn new(key: &'a InputKey, list: &str, fields: FieldMappings) -> Self {
         let mut entry = Self {
             key,
             field: format!("topology.{list}"),
@@ -64,14 +64,14 @@ impl<'a> TopologyEntry<'a> {
         entry
     }
 
-    pub fn covers(&self, paths: &str) {
+    pub(crate) fn covers(&self, paths: &str) {
         for path in paths.split(' ') {
             self.key.at(path).mapped(&self.field);
         }
     }
 
     /// Copies durations, converted from milliseconds to seconds and rounded up.
-    pub fn seconds(&mut self, fields: FieldMappings) {
+    pub(crate) fn seconds(&mut self, fields: FieldMappings) {
         for (path, field) in fields {
             if let Some(milliseconds) = self.key.at(path).value().as_u64() {
                 self.value[field] = milliseconds.div_ceil(1000).into();
@@ -82,7 +82,7 @@ impl<'a> TopologyEntry<'a> {
 
     /// Points the user entry at a Secret that has to be created, because the source has only a
     /// hash, or a password that must not be copied into the values.
-    pub fn new_password(&mut self, draft: &mut ValuesDraft, user: &str) {
+    pub(crate) fn new_password(&mut self, draft: &mut ValuesDraft, user: &str) {
         let secret = format!("{}-users", draft.name);
         draft.step(format!("Create the Secret {secret}, with each user's password under the key that topology.users names. \
             If you have only the hashes, load users and permissions with topology.definitions instead."));
@@ -90,7 +90,7 @@ impl<'a> TopologyEntry<'a> {
         self.value["secretKey"] = secret_key(user).into();
     }
 
-    pub fn add(self, draft: &mut ValuesDraft) {
+    pub(crate) fn add(self, draft: &mut ValuesDraft) {
         self.key.unsupported(IN_FILE);
         draft.set(&format!("{}[]", self.field), self.value, self.key);
     }

@@ -17,7 +17,7 @@ pub(crate) struct ClusterReference {
 }
 
 impl ClusterReference {
-    pub fn defined_by(object: &InputKey) -> Self {
+    pub(crate) fn defined_by(object: &InputKey) -> Self {
         Self {
             name: object.at("metadata.name").text(),
             namespace: namespace_of(object),
@@ -25,7 +25,7 @@ impl ClusterReference {
     }
 
     /// The cluster that a resource of the Topology Operator belongs to.
-    pub fn of(object: &InputKey) -> Option<Self> {
+    pub(crate) fn of(object: &InputKey) -> Option<Self> {
         let reference = object.at("spec.rabbitmqClusterReference");
         let stated = Some(reference.child("namespace").text()).filter(|name| !name.is_empty());
         (reference.is_given() && is_one_of(&object.child("kind").text(), KINDS)).then(|| Self {
@@ -34,11 +34,11 @@ impl ClusterReference {
         })
     }
 
-    pub fn may_be(&self, other: &Self) -> bool {
+    pub(crate) fn may_be(&self, other: &Self) -> bool {
         self.name == other.name && may_be_same(&self.namespace, &other.namespace)
     }
 
-    pub fn is(&self, deployment: &SourceDeployment) -> bool {
+    pub(crate) fn is(&self, deployment: &SourceDeployment) -> bool {
         self.name == deployment.name && may_be_same(&self.namespace, &deployment.namespace)
     }
 }

@@ -38,7 +38,7 @@ pub(super) struct AclUser {
 }
 
 impl AclUser {
-    pub fn of(key: &InputKey) -> Self {
+    pub(crate) fn of(key: &InputKey) -> Self {
         let mut words = words(key).into_iter();
         let name = words.next().unwrap_or_default();
         let mut account = Self::default();
@@ -71,7 +71,7 @@ impl AclUser {
 
     /// Whether this ACL user denies full access to clients without credentials. Only the `default`
     /// user can do that.
-    pub fn closes_server(&self) -> bool {
+    pub(crate) fn closes_server(&self) -> bool {
         self.name == "default"
             && !(self.is_on && self.accepts_any_password && self.has_all_rights())
     }

@@ -89,7 +89,7 @@ pub(super) struct RedisConfig(Vec<(String, InputKey)>);
 
 impl RedisConfig {
     /// Adds a directive, with its name and value normalized.
-    pub fn push(&mut self, name: &str, key: InputKey) {
+    pub(crate) fn push(&mut self, name: &str, key: InputKey) {
         let name = name
             .to_ascii_lowercase()
             .replace("slave", "replica")
@@ -113,13 +113,13 @@ impl RedisConfig {
     }
 
     /// Adds configuration text, or a list of lines.
-    pub fn text(&mut self, key: &InputKey) {
+    pub(crate) fn text(&mut self, key: &InputKey) {
         for directive in directives::parse(key, &[' ', '\t']) {
             self.line(directive);
         }
     }
 
-    pub fn line(&mut self, directive: Directive) {
+    pub(crate) fn line(&mut self, directive: Directive) {
         if directive.is_templated {
             directive.key.unsupported(TEMPLATED);
         } else {
@@ -127,12 +127,12 @@ impl RedisConfig {
         }
     }
 
-    pub fn names(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
         self.0.iter().map(|directive| directive.0.as_str())
     }
 
     /// Adds lines that an operator applies with `CONFIG SET`, where each `save` replaces the earlier save points.
-    pub fn dynamic(&mut self, key: &InputKey) {
+    pub(crate) fn dynamic(&mut self, key: &InputKey) {
         for directive in directives::parse(key, &[' ', '\t']) {
             if directive.name.eq_ignore_ascii_case("save") {
                 self.take("save")
@@ -144,7 +144,7 @@ impl RedisConfig {
     }
 
     /// Adds flags. A flag and its value can be one list item or several.
-    pub fn flags(&mut self, key: &InputKey) {
+    pub(crate) fn flags(&mut self, key: &InputKey) {
         let items = if key.value().is_string() {
             vec![key.clone()]
         } else {
@@ -183,7 +183,7 @@ impl RedisConfig {
             .collect()
     }
 
-    pub fn take_last(&mut self, name: &str) -> InputKey {
+    pub(crate) fn take_last(&mut self, name: &str) -> InputKey {
         let mut keys = self.take(name);
         let last = keys.pop().unwrap_or_default();
         // Do not report the effective line as overridden by itself. It appears twice if its file is
@@ -196,26 +196,26 @@ impl RedisConfig {
 
     /// Drops the `requirepass` lines that have been added so far, because the password setting of the imported chart
     /// overrides them.
-    pub fn prefer_chart_password(&mut self) {
+    pub(crate) fn prefer_chart_password(&mut self) {
         for key in self.take("requirepass") {
             key.not_needed("the password of the source's chart takes precedence");
         }
     }
 
     /// The arguments of the most recently added directive with this name.
-    pub fn last_words(&self, name: &str) -> Option<Vec<String>> {
+    pub(crate) fn last_words(&self, name: &str) -> Option<Vec<String>> {
         let last = self.0.iter().rfind(|one| one.0 == name);
         last.map(|one| words(&one.1))
     }
 
     /// Whether the most recently added `requirepass` directive sets this password.
-    pub fn requires(&self, password: &str) -> bool {
+    pub(crate) fn requires(&self, password: &str) -> bool {
         self.last_words("requirepass")
             .is_some_and(|words| words == [password])
     }
 
     /// Maps the directives. Resources and storage must be mapped first.
-    pub fn apply(mut self, draft: &mut ValuesDraft) {
+    pub(crate) fn apply(mut self, draft: &mut ValuesDraft) {
         let version = Version::deserialize(draft.get("version")).unwrap_or(Version::RECOMMENDED);
         self.persistence(draft, version);
         let (password, file) = (self.take_last("requirepass"), self.take_last("aclfile"));

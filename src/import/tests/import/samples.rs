@@ -55,7 +55,7 @@ const SAMPLES: &[(SourceFormat, &str)] = &[
 ];
 
 /// The samples in this file.
-pub fn own() -> Vec<(SourceFormat, String)> {
+pub(crate) fn own() -> Vec<(SourceFormat, String)> {
     let samples = SAMPLES.iter();
     samples
         .map(|(source, text)| (*source, (*text).to_owned()))
@@ -63,7 +63,7 @@ pub fn own() -> Vec<(SourceFormat, String)> {
 }
 
 /// The samples, and the files in the directory that `MIDSHIPS_IMPORT_SAMPLES` names.
-pub fn all() -> Vec<(SourceFormat, String)> {
+pub(crate) fn all() -> Vec<(SourceFormat, String)> {
     let directories = std::env::var_os("MIDSHIPS_IMPORT_SAMPLES").into_iter();
     let files = directories.flat_map(|directory| std::fs::read_dir(directory).unwrap());
     let texts = files.map(|file| std::fs::read_to_string(file.unwrap().path()).unwrap());

@@ -13,7 +13,7 @@ fn program() -> String {
     std::env::var("MIDSHIPS_REDIS_SERVER").unwrap_or_else(|_| "redis-server".to_owned())
 }
 
-pub fn version() -> Version {
+pub(crate) fn version() -> Version {
     let banner = Command::new(program())
         .arg("--version")
         .output()
@@ -29,14 +29,14 @@ pub fn version() -> Version {
     *Version::SUPPORTED.iter().find(is_own).unwrap()
 }
 
-pub struct Server {
+pub(crate) struct Server {
     process: Child,
     connection: Option<BufReader<UnixStream>>,
 }
 
 impl Server {
     /// Starts on the file `redis.conf` of a directory. Returns `None` if the server exits.
-    pub fn start(directory: &Path) -> Option<Self> {
+    pub(crate) fn start(directory: &Path) -> Option<Self> {
         let process = Command::new(program())
             .args(["redis.conf", "--port", "0", "--unixsocket", "socket"])
             .current_dir(directory)
@@ -68,7 +68,7 @@ impl Server {
     }
 
     /// The first line of the reply, or nothing if the server has exited.
-    pub fn ask(&mut self, command: &str) -> String {
+    pub(crate) fn ask(&mut self, command: &str) -> String {
         let stream = self.connection.as_mut().unwrap().get_mut();
         write!(stream, "{command}\r\n")
             .map(|()| self.line())
@@ -83,7 +83,7 @@ impl Server {
     }
 
     /// The reply to `CONFIG GET *`.
-    pub fn configuration(&mut self) -> BTreeMap<String, String> {
+    pub(crate) fn configuration(&mut self) -> BTreeMap<String, String> {
         let count: usize = self.ask("CONFIG GET *")[1..].parse().unwrap();
         let mut text = || {
             if self.line() == "$-1" {

@@ -7,7 +7,7 @@ use fastrand::Rng;
 
 const VARIABLE: &str = "MIDSHIPS_SAMPLE";
 
-pub fn random() -> Rng {
+pub(crate) fn random() -> Rng {
     let seed = std::env::var(VARIABLE).unwrap_or_else(|_| {
         let commit = Command::new("git")
             .args(["rev-parse", "--short=12", "HEAD"])
@@ -23,7 +23,7 @@ pub fn random() -> Rng {
 }
 
 /// How many cases to run: `sampled` in a sample, and otherwise four times as many.
-pub fn cases(sampled: usize) -> usize {
+pub(crate) fn cases(sampled: usize) -> usize {
     if std::env::var_os(VARIABLE).is_some() {
         sampled
     } else {
@@ -31,13 +31,13 @@ pub fn cases(sampled: usize) -> usize {
     }
 }
 
-pub fn pick<T: Copy>(random: &mut Rng, choices: &[T]) -> T {
+pub(crate) fn pick<T: Copy>(random: &mut Rng, choices: &[T]) -> T {
     choices[random.usize(..choices.len())]
 }
 
 /// Writes a line of `redis.conf`, whose arguments have no spaces or quotes, in one of the ways that mean the same to the server.
 /// `""` stands for an empty argument.
-pub fn respell(random: &mut Rng, line: &str) -> String {
+pub(crate) fn respell(random: &mut Rng, line: &str) -> String {
     let mut text = pick(random, &["", "", " ", "\t"]).to_owned();
     for (index, word) in line.split(' ').enumerate() {
         let is_keyword = index == 0

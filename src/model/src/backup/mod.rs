@@ -2,7 +2,7 @@
 
 pub(crate) mod continuous;
 pub mod location;
-pub mod rules;
+pub(crate) mod rules;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -17,7 +17,7 @@ pub(crate) use with_destination;
 
 /// Requires ascending cron ranges, because Kubernetes rejects a CronJob with a descending one. Build `check` from [`descending_ranges`].
 #[must_use]
-pub const fn ranges_ascend<V>(check: fn(&RuleInput<V>) -> Vec<Violation>) -> Rule<V> {
+pub(crate) const fn ranges_ascend<V>(check: fn(&RuleInput<V>) -> Vec<Violation>) -> Rule<V> {
     Rule {
         id: "backup-schedule-ranges-ascend",
         allowed: "cron ranges from a lower to a higher value",
@@ -53,7 +53,7 @@ pub(crate) const fn schedules_ascend<V: Serialize>() -> Rule<V> {
 /// Reports descending cron ranges in the backup schedule and, if the chart has one, in the schedule
 /// of the restore drill.
 #[must_use]
-pub fn descending_ranges(backup: &str, drill: Option<&str>) -> Vec<Violation> {
+pub(crate) fn descending_ranges(backup: &str, drill: Option<&str>) -> Vec<Violation> {
     let mut violations = descending("backup.schedule", backup);
     violations.extend(descending(
         "backup.drill.schedule",

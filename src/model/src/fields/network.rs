@@ -15,13 +15,13 @@ pub const KEY_OR_EMPTY_PATTERN: &str =
 /// Matches a host name or an IPv4 address, or the empty string.
 pub const HOST_OR_EMPTY_PATTERN: &str = "^([A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?)?$";
 /// Loosely matches an IP range in CIDR notation.
-pub const RANGE_PATTERN: &str = "^[0-9a-fA-F.:]+/[0-9]{1,3}$";
+pub(crate) const RANGE_PATTERN: &str = "^[0-9a-fA-F.:]+/[0-9]{1,3}$";
 /// An IPv4 or IPv6 CIDR, or nothing.
 pub const CIDR_OR_EMPTY_PATTERN: &str = r"^(((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])\.){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])/(3[0-2]|[12]?[0-9])|([0-9a-fA-F]{0,4}:){2,7}[0-9a-fA-F]{0,4}/(12[0-8]|(1[01]|[1-9])?[0-9]))?$";
 /// The start of the default Kubernetes node port range. A cluster may be configured with another range.
-pub const FIRST_NODE_PORT: u16 = 30000;
+pub(crate) const FIRST_NODE_PORT: u16 = 30000;
 /// The inclusive end of the default Kubernetes node port range.
-pub const LAST_NODE_PORT: u16 = 32767;
+pub(crate) const LAST_NODE_PORT: u16 = 32767;
 
 /// The `type` of a Service.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The default schedule. Templates use it too when the key is absent, as after `helm upgrade --reuse-values`.
-pub const DEFAULT_SCHEDULE: &str = "*/5 * * * *";
+pub(crate) const DEFAULT_SCHEDULE: &str = "*/5 * * * *";
 
 /// One cron field: a list of wildcards, values and ranges, each with an optional step.
 macro_rules! cron_field {

@@ -4,7 +4,7 @@ pub(crate) mod definition;
 pub mod features;
 pub(crate) mod fleet;
 mod fleet_rules;
-pub mod rules;
+pub(crate) mod rules;
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ use crate::fields::{
 };
 
 /// The chart's name.
-pub const CHART: &str = "midships-console";
+pub(crate) const CHART: &str = "midships-console";
 /// Matches a URL path prefix without a trailing slash, such as `/console`, or the empty string.
 pub const PREFIX_PATTERN: &str = "^(/[A-Za-z0-9_-]+)*$";
 /// Matches an HTTP header name (RFC 9110, section 5.1, limited to letters, digits and hyphens), or the empty string.

@@ -7,10 +7,10 @@ use crate::rules::text::text_is_printable;
 use crate::rules::{common, shared};
 
 /// The maximum length of the full name, which is used as a label value.
-pub const LONGEST_FULL_NAME: usize = 63;
+pub(crate) const LONGEST_FULL_NAME: usize = 63;
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
-pub const RULES: &[Rule<Values>] = &[
+pub(crate) const RULES: &[Rule<Values>] = &[
     shared::requests_within_limits!(
         &["console"],
         &[

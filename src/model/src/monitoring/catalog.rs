@@ -155,7 +155,7 @@ pub struct MonitoringCatalog {
 impl MonitoringCatalog {
     /// The names of all alerts.
     #[must_use]
-    pub fn alert_names(&self) -> Vec<String> {
+    pub(crate) fn alert_names(&self) -> Vec<String> {
         let alerts = self.alerts.iter().chain(self.common_alerts);
         alerts.map(|alert| self.name_of(alert)).collect()
     }

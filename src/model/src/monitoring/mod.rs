@@ -17,8 +17,6 @@ pub use self::catalog::Unit;
 
 /// The alert label that holds the namespace of the release.
 pub const NAMESPACE_LABEL: &str = "namespace";
-/// The alert label that holds the name of the Helm release.
-pub const RELEASE_LABEL: &str = "release";
 /// The alert label that holds the full name, which distinguishes the clusters of an umbrella release.
 pub const CLUSTER_LABEL: &str = "midships_cluster";
 

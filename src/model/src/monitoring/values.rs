@@ -17,7 +17,7 @@ pub const RUNBOOK_PATTERN: &str = "^[^# \\t\\r\\n]+$";
 
 /// The alert thresholds of one product. The type also determines the alert names that the schema
 /// accepts.
-pub trait FamilyThresholds: Default + JsonSchema + Serialize {
+pub(crate) trait FamilyThresholds: Default + JsonSchema + Serialize {
     /// The product's alerts and dashboard panels.
     const CATALOG: &'static MonitoringCatalog;
 }

@@ -2,7 +2,7 @@
 //! (`nfs-subdir-external-provisioner` from kubernetes-sigs).
 
 pub(crate) mod definition;
-pub mod rules;
+pub(crate) mod rules;
 
 use std::collections::BTreeMap;
 
@@ -17,9 +17,9 @@ use crate::fields::{
 };
 
 /// The chart's name.
-pub const CHART: &str = "nfs-storage";
+pub(crate) const CHART: &str = "nfs-storage";
 /// The version of the provisioner that the chart installs by default.
-pub const APP_VERSION: &str = "v4.0.2";
+pub(crate) const APP_VERSION: &str = "v4.0.2";
 /// The host of an NFS server: a name or an address, with no scheme, port or path.
 pub const SERVER_PATTERN: &str =
     "^([A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?|[0-9A-Fa-f]*(:[0-9A-Fa-f]*){2,7})?$";

@@ -7,7 +7,7 @@ use crate::rules::text::text_is_printable;
 use crate::rules::{common, shared};
 
 /// The maximum length of the full name, which is used as a label value.
-pub const LONGEST_FULL_NAME: usize = 63;
+pub(crate) const LONGEST_FULL_NAME: usize = 63;
 
 /// Example values with the required NFS server and path, and optionally more fields.
 macro_rules! with_server {
@@ -28,7 +28,7 @@ const ON_DELETE: Text = text("storageClass.onDelete");
 const RECLAIMS: Bool = text("storageClass.reclaimPolicy").is("Delete");
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
-pub const RULES: &[Rule<Values>] = &[
+pub(crate) const RULES: &[Rule<Values>] = &[
     rule!(RuleSpec {
         id: "mount-options-are-distinct",
         allowed: "each option once",

@@ -3,7 +3,7 @@
 pub(super) const KEY_PATTERN: &str = "^[a-z][A-Za-z0-9_.-]*$";
 
 /// Keys that the chart or the agent sets, or that would break the hook. Each also reserves the keys below it.
-pub const RESERVED: &str = "\
+pub(crate) const RESERVED: &str = "\
     cluster_formation cluster_partition_handling default_pass default_permissions default_user \
     default_user_tags default_vhost definitions disk_free_limit distribution.listener listeners \
     load_definitions management.disable_basic_auth management.disable_stats management.listener \
@@ -37,7 +37,7 @@ pub(super) const REPLACEMENTS: &[(&str, &str)] = &[
 
 /// The first segment of every key in the `priv/schema` files of the supported versions and their bundled plugins.
 /// A node with an unknown key does not start.
-pub const SECTIONS: &str = "\
+pub(crate) const SECTIONS: &str = "\
     amqp10_client amqp1_0 amqp_client anonymous_login_pass anonymous_login_user auth_backends \
     auth_cache auth_http auth_ldap auth_mechanisms auth_oauth2 aws background_gc_enabled \
     background_gc_target_interval channel_interceptor channel_max channel_max_per_node \

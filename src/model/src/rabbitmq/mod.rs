@@ -20,7 +20,6 @@ pub mod version;
 pub use self::plugins::{
     AGENT_PORT, AMQP_PORT, AMQP_TLS_PORT, MANAGEMENT_PORT, MANAGEMENT_TLS_PORT, METRICS_PORT,
 };
-pub use self::rules::RESERVED_VARIABLES;
 pub use self::values::{CHART, MAX_REPLICAS, STOP_SECONDS, Values};
 
 /// The content of `desired.json`.

@@ -19,7 +19,7 @@ pub(super) const PLUGIN_PATTERN: &str = "^[a-z][a-z0-9_]*$";
 
 /// The bundled plugins that can be enabled, without the prefix `rabbitmq_`. Peer discovery plugins
 /// are excluded, because the midships agent container forms the cluster.
-pub const BUNDLED: &str = "amqp1_0 auth_backend_cache auth_backend_http \
+pub(crate) const BUNDLED: &str = "amqp1_0 auth_backend_cache auth_backend_http \
     auth_backend_internal_loopback auth_backend_ldap auth_backend_oauth2 auth_mechanism_ssl \
     consistent_hash_exchange event_exchange exchange_federation federation federation_management \
     federation_prometheus jms_topic_exchange management management_agent mqtt prometheus \

@@ -7,7 +7,7 @@ use crate::fields::NAME_OR_EMPTY_PATTERN;
 use crate::redis::authentication::{PASSWORD_KEY, SECRET_KEY_PATTERN};
 
 /// The internal administrator that hook Jobs, the agent and the console use.
-pub const HOOK_USER: &str = "midships";
+pub(crate) const HOOK_USER: &str = "midships";
 
 /// The source of a credential.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]

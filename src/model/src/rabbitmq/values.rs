@@ -320,7 +320,7 @@ impl Default for Values {
 impl Values {
     /// The memory high watermark in MiB, or `None` if the memory limit is malformed.
     #[must_use]
-    pub fn watermark_mebibytes(&self) -> Option<u64> {
+    pub(crate) fn watermark_mebibytes(&self) -> Option<u64> {
         let limit = self.server.resources.limits.memory.mebibytes()?;
         let percent = u64::from(self.tuning.memory_percent);
         let share = limit.saturating_mul(percent) / 100;
@@ -344,7 +344,7 @@ impl Values {
 
     /// The estimated duration of the longest operation, a rolling restart.
     #[must_use]
-    pub fn estimate_seconds(&self) -> u32 {
+    pub(crate) fn estimate_seconds(&self) -> u32 {
         OPERATION_SECONDS.saturating_add(self.replicas.saturating_mul(self.restart_seconds()))
     }
 

@@ -17,7 +17,7 @@ pub mod persistence;
 pub mod replication;
 pub(crate) mod risks;
 pub(crate) mod role;
-pub mod rules;
+pub(crate) mod rules;
 pub mod rules_of_servers;
 pub mod server;
 pub mod servers;

@@ -25,13 +25,13 @@ pub enum PersistenceMode {
 impl PersistenceMode {
     /// Whether the mode writes RDB snapshots.
     #[must_use]
-    pub const fn has_snapshots(self) -> bool {
+    pub(crate) const fn has_snapshots(self) -> bool {
         matches!(self, Self::Snapshots | Self::Both)
     }
 
     /// Whether the mode writes an append-only file (AOF).
     #[must_use]
-    pub const fn has_append_only_file(self) -> bool {
+    pub(crate) const fn has_append_only_file(self) -> bool {
         matches!(self, Self::AppendOnly | Self::Both)
     }
 }

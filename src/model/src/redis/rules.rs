@@ -19,7 +19,7 @@ const PORT: Int = HAS_NODE_PORTS.select(&int("outside.nodePort"), &number(0));
 const TLS_PORT: Int = HAS_NODE_PORTS.select(&int("outside.tlsNodePort"), &number(0));
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
-pub const RULES: &[Rule<Values>] = &[
+pub(crate) const RULES: &[Rule<Values>] = &[
     rules_of_servers::memory_fits(),
     rule!(RuleSpec {
         id: "nothing-kept-needs-no-volume",

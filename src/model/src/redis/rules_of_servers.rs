@@ -15,7 +15,7 @@ use crate::rules::{RuleTestCase, common, pods, shared};
 /// The `redis.conf` directives that users may not set, in addition to those matching [`OWNED_PREFIXES`].
 ///
 /// The chart sets them itself or derives them from fields, or they would break clients, probes or operations.
-pub const OWNED_CONFIGURATION: [&str; 56] = [
+pub(crate) const OWNED_CONFIGURATION: [&str; 56] = [
     "acl-pubsub-default",
     "aclfile",
     "activedefrag",
@@ -75,7 +75,7 @@ pub const OWNED_CONFIGURATION: [&str; 56] = [
 ];
 
 /// The prefixes of further directives that users may not set, for the same reasons as [`OWNED_CONFIGURATION`].
-pub const OWNED_PREFIXES: [&str; 12] = [
+pub(crate) const OWNED_PREFIXES: [&str; 12] = [
     "cluster-",
     "hash-max-",
     "lazyfree-",
@@ -91,7 +91,7 @@ pub const OWNED_PREFIXES: [&str; 12] = [
 ];
 
 /// The mount paths of the chart's own volumes.
-pub const OWNED_MOUNT_PATHS: [&str; 7] = [
+pub(crate) const OWNED_MOUNT_PATHS: [&str; 7] = [
     "/config/password",
     "/config/server",
     "/config/tls",
@@ -102,7 +102,7 @@ pub const OWNED_MOUNT_PATHS: [&str; 7] = [
 ];
 
 /// The names of the chart's own volumes.
-pub const OWNED_VOLUMES: [&str; 7] = [
+pub(crate) const OWNED_VOLUMES: [&str; 7] = [
     "certificates",
     "configuration",
     "data",
@@ -137,7 +137,7 @@ macro_rules! server_rule {
 
 /// Requires a minimum `maxmemory`, and enough headroom between it and the container's memory limit.
 #[must_use]
-pub const fn memory_fits<V: ServerValues>() -> Rule<V> {
+pub(crate) const fn memory_fits<V: ServerValues>() -> Rule<V> {
     const LIMIT: Text = text("server.resources.limits.memory");
     const FOUND: Text = message!("{} MB of maxmemory with a limit of {}", DATA, LIMIT);
     const TOTAL: Int = DATA.plus(&number(MEMORY_BESIDE_DATA));
@@ -173,7 +173,7 @@ pub const fn memory_fits<V: ServerValues>() -> Rule<V> {
 
 /// Requires a volume large enough for all copies of the data that coexist during a snapshot or an AOF rewrite.
 #[must_use]
-pub const fn volume_holds_data<V: ServerValues>() -> Rule<V> {
+pub(crate) const fn volume_holds_data<V: ServerValues>() -> Rule<V> {
     const MODE: Text = text("persistence.mode");
     const SIZE: Text = text("persistence.storage.size");
     const COPIES: Int = MODE.is("Snapshots").select(
@@ -229,7 +229,7 @@ pub const fn volume_holds_data<V: ServerValues>() -> Rule<V> {
 
 /// Requires a termination grace period long enough for the server to save its data before it is killed.
 #[must_use]
-pub const fn grace_period_covers_stop<V: ServerValues>() -> Rule<V> {
+pub(crate) const fn grace_period_covers_stop<V: ServerValues>() -> Rule<V> {
     const PATH: &str = "server.pod.terminationGracePeriodSeconds";
     const SET: Int = int(PATH);
     const NEEDED: Int = helper("stopSeconds");
@@ -253,7 +253,7 @@ pub const fn grace_period_covers_stop<V: ServerValues>() -> Rule<V> {
 
 /// Requires a hook Job deadline of at least the estimated duration of an operation.
 #[must_use]
-pub const fn deadline_covers_estimate<V: ServerValues>(
+pub(crate) const fn deadline_covers_estimate<V: ServerValues>(
     examples: &'static [RuleTestCase],
 ) -> Rule<V> {
     let rule = server_rule!(common::deadline_covers_estimate!(
@@ -269,7 +269,7 @@ pub const fn deadline_covers_estimate<V: ServerValues>(
 
 /// Refuses multiple I/O threads before Redis 6.0, which introduced them.
 #[must_use]
-pub const fn threads_are_of_version_6<V: ServerValues>() -> Rule<V> {
+pub(crate) const fn threads_are_of_version_6<V: ServerValues>() -> Rule<V> {
     const THREADS: Int = int("tuning.threads");
     server_rule!(RuleSpec {
         id: "threads-are-of-version-6",
@@ -292,7 +292,7 @@ pub const fn threads_are_of_version_6<V: ServerValues>() -> Rule<V> {
 
 /// Refuses TLS before Redis 6.0, which introduced it.
 #[must_use]
-pub const fn tls_is_of_version_6<V: ServerValues>() -> Rule<V> {
+pub(crate) const fn tls_is_of_version_6<V: ServerValues>() -> Rule<V> {
     server_rule!(RuleSpec {
         id: "tls-is-of-version-6",
         allowed: "TLS only on version 6.0 or newer",
@@ -313,7 +313,7 @@ pub const fn tls_is_of_version_6<V: ServerValues>() -> Rule<V> {
 
 /// Requires a certificate Secret when TLS is enforced.
 #[must_use]
-pub const fn tls_has_certificates<V: ServerValues>() -> Rule<V> {
+pub(crate) const fn tls_has_certificates<V: ServerValues>() -> Rule<V> {
     server_rule!(RuleSpec {
         examples: &[
             accepted(r#"{"tls":{"secretName":"certificates","enforced":true}}"#),
@@ -325,7 +325,7 @@ pub const fn tls_has_certificates<V: ServerValues>() -> Rule<V> {
 
 /// Refuses `redis.conf` directives that the chart manages.
 #[must_use]
-pub const fn configuration_is_not_owned<V: ServerValues>() -> Rule<V> {
+pub(crate) const fn configuration_is_not_owned<V: ServerValues>() -> Rule<V> {
     server_rule!(RuleSpec {
         id: "configuration-is-not-owned",
         allowed: "keys that the chart does not manage",
@@ -356,7 +356,7 @@ pub const fn configuration_is_not_owned<V: ServerValues>() -> Rule<V> {
 
 /// Refuses resource requests above the container's limits.
 #[must_use]
-pub const fn requests_are_within_limits<V: ServerValues>() -> Rule<V> {
+pub(crate) const fn requests_are_within_limits<V: ServerValues>() -> Rule<V> {
     shared::requests_within_limits!(
         &["server", "metrics", "hook"],
         &[
@@ -375,7 +375,7 @@ pub const fn requests_are_within_limits<V: ServerValues>() -> Rule<V> {
 
 /// Refuses labels that the chart sets itself.
 #[must_use]
-pub const fn labels_are_not_owned<V: ServerValues>() -> Rule<V> {
+pub(crate) const fn labels_are_not_owned<V: ServerValues>() -> Rule<V> {
     server_rule!(RuleSpec {
         sections: &[
             "commonLabels",
@@ -400,7 +400,7 @@ pub const fn labels_are_not_owned<V: ServerValues>() -> Rule<V> {
 
 /// Refuses duplicate environment variables in the server container, and those that the chart reserves.
 #[must_use]
-pub const fn environment_is_distinct<V: ServerValues>() -> Rule<V> {
+pub(crate) const fn environment_is_distinct<V: ServerValues>() -> Rule<V> {
     server_rule!(pods::environment_is_distinct!(
         "each name once, no MIDSHIPS_ prefix, and only one of value and valueFrom",
         &["server"],
@@ -416,7 +416,7 @@ pub const fn environment_is_distinct<V: ServerValues>() -> Rule<V> {
 
 /// Refuses duplicate volume names in the server pod, and those that the chart uses.
 #[must_use]
-pub const fn volumes_are_distinct<V: ServerValues>() -> Rule<V> {
+pub(crate) const fn volumes_are_distinct<V: ServerValues>() -> Rule<V> {
     server_rule!(pods::volumes_are_distinct!(
         &OWNED_VOLUMES,
         &["server"],
@@ -432,7 +432,7 @@ pub const fn volumes_are_distinct<V: ServerValues>() -> Rule<V> {
 
 /// Requires each extra volume mount to refer to one of the extra volumes.
 #[must_use]
-pub const fn mounted_volumes_exist<V: ServerValues>() -> Rule<V> {
+pub(crate) const fn mounted_volumes_exist<V: ServerValues>() -> Rule<V> {
     server_rule!(RuleSpec {
         sections: &["server"],
         examples: &[
@@ -450,7 +450,7 @@ pub const fn mounted_volumes_exist<V: ServerValues>() -> Rule<V> {
 
 /// Refuses extra volume mounts at the paths of the chart's own volumes.
 #[must_use]
-pub const fn mounts_are_not_owned<V: ServerValues>() -> Rule<V> {
+pub(crate) const fn mounts_are_not_owned<V: ServerValues>() -> Rule<V> {
     server_rule!(pods::mounts_are_not_owned!(
         &OWNED_MOUNT_PATHS,
         &["server"],
@@ -468,7 +468,7 @@ pub const fn mounts_are_not_owned<V: ServerValues>() -> Rule<V> {
 
 /// Requires a label selector or a CIDR in each NetworkPolicy client.
 #[must_use]
-pub const fn network_clients_select<V: ServerValues>() -> Rule<V> {
+pub(crate) const fn network_clients_select<V: ServerValues>() -> Rule<V> {
     server_rule!(RuleSpec {
         examples: &[
             accepted(

@@ -23,9 +23,9 @@ pub const MEMORY_PERCENT: u32 = 75;
 /// It is lower because a forked process writes RDB and AOF files, and copy-on-write duplicates the pages that change meanwhile.
 pub const MEMORY_PERCENT_OF_WRITERS: u32 = 60;
 /// The minimum memory in MB that a server needs in addition to `maxmemory`.
-pub const MEMORY_BESIDE_DATA: u64 = 24;
+pub(crate) const MEMORY_BESIDE_DATA: u64 = 24;
 /// The minimum `maxmemory` in MB.
-pub const LEAST_DATA: u64 = 16;
+pub(crate) const LEAST_DATA: u64 = 16;
 
 /// The image of the server: the official one unless something is set.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]

@@ -4,7 +4,7 @@ pub(crate) mod definition;
 pub mod outside;
 pub(crate) mod replication;
 mod risks;
-pub mod rules;
+pub(crate) mod rules;
 pub mod shards;
 mod standby_rules;
 mod zone_rules;

@@ -81,7 +81,7 @@ impl Default for ClusterExternalAccess {
 impl ClusterExternalAccess {
     /// The first server's plaintext, TLS and bus node ports, each as the field's path, the port, and whether it is in use.
     #[must_use]
-    pub const fn first_ports(&self, tls: &Tls) -> [(&'static str, u16, bool); 3] {
+    pub(crate) const fn first_ports(&self, tls: &Tls) -> [(&'static str, u16, bool); 3] {
         [
             (
                 "outside.firstNodePort",
@@ -100,10 +100,4 @@ impl ClusterExternalAccess {
             ),
         ]
     }
-}
-
-/// The offset of the last server's node port from the first server's.
-#[must_use]
-pub fn last_above(shards: &Shards) -> u32 {
-    (shards.count - 1) * (MOST_REPLICAS + 1) + shards.replicas_per_shard
 }

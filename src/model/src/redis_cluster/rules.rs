@@ -40,7 +40,7 @@ const OVERLAPS_TLS: Bool = FIRST
 const REPORT_RANGE: RuleStatement = report("outside.{section}", message!("{} to {}", FIRST, LAST));
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
-pub const RULES: &[Rule<Values>] = &[
+pub(crate) const RULES: &[Rule<Values>] = &[
     rule!(RuleSpec {
         id: "servers-know-themselves",
         allowed: "StorageClass or HostPath, because nodes.conf must survive pod recreation",

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::fields::{AntiAffinity, TopologySpreadConstraint};
 
 /// The minimum number of shards. With two, losing one master leaves no majority to authorize a failover.
-pub const FEWEST_SHARDS: u32 = 3;
+pub(crate) const FEWEST_SHARDS: u32 = 3;
 /// The upper bound of `shards.count`.
 pub const MOST_SHARDS: u32 = 64;
 /// The maximum number of replicas per shard.

@@ -1,7 +1,7 @@
 //! The values of the operation chart `redis-restore`, which restores a backup into a running Redis release.
 
 mod live_source;
-pub mod rules;
+pub(crate) mod rules;
 
 use std::collections::BTreeMap;
 

@@ -17,7 +17,7 @@ macro_rules! with_target {
 }
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
-pub const RULES: &[Rule<Values>] = &[
+pub(crate) const RULES: &[Rule<Values>] = &[
     shared::requests_within_limits!(
         &["hook"],
         &[

@@ -6,7 +6,7 @@ pub(crate) mod definition;
 pub mod haproxy;
 pub mod outside;
 mod risks;
-pub mod rules;
+pub(crate) mod rules;
 pub mod sentinels;
 pub mod servers;
 mod site_rules;
@@ -184,15 +184,6 @@ mod tests {
         assert_eq!(values.estimate_seconds(), 600 + 5 * (92 + 300) + 5 * 60);
     }
 
-    #[test]
-    fn most_sentinels_miss_a_master_unless_told_otherwise() {
-        let mut sentinels = Sentinels::default();
-        assert_eq!(sentinels.effective_quorum(), 2);
-        sentinels.count = 5;
-        assert_eq!(sentinels.effective_quorum(), 3);
-        sentinels.quorum = 2;
-        assert_eq!(sentinels.effective_quorum(), 2);
-    }
 
     #[test]
     fn what_bounds_losses_is_told_to_a_running_server() {

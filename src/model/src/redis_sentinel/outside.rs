@@ -13,7 +13,7 @@ use crate::fields::network::{
 /// The offset of the first Sentinel's node port from the first server's.
 pub const SENTINELS_ABOVE: u16 = 10;
 /// The number of node ports reserved for a release, regardless of its pod count.
-pub const NODE_PORTS: u16 = 2 * SENTINELS_ABOVE;
+pub(crate) const NODE_PORTS: u16 = 2 * SENTINELS_ABOVE;
 const HIGHEST_FIRST_PORT: u16 = LAST_NODE_PORT + 1 - NODE_PORTS;
 
 const _: () = assert!(super::servers::MOST_REPLICAS < SENTINELS_ABOVE as u32);

@@ -25,7 +25,7 @@ const READ_TLS_PORT: Int = int("haproxy.service.readTlsNodePort");
 const FIRST_POD_PORT: Int = int("outside.firstNodePort");
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
-pub const RULES: &[Rule<Values>] = &[
+pub(crate) const RULES: &[Rule<Values>] = &[
     rule!(RuleSpec {
         id: "sentinels-are-odd",
         allowed: "an odd number",

@@ -12,7 +12,7 @@ use crate::fields::{
 };
 
 /// The smallest number of Sentinels that tolerates the loss of one.
-pub const FEWEST_SENTINELS: u32 = 3;
+pub(crate) const FEWEST_SENTINELS: u32 = 3;
 /// The upper bound of `sentinels.count`.
 pub const MOST_SENTINELS: u32 = 9;
 
@@ -136,18 +136,5 @@ impl Default for Sentinels {
 }
 
 impl Sentinels {
-    /// The smallest number of Sentinels that is more than half of them.
-    #[must_use]
-    pub const fn majority(&self) -> u32 {
-        self.count / 2 + 1
-    }
 
-    /// The number of Sentinels that must agree that the master is down: `quorum`, or a majority if that is 0.
-    #[must_use]
-    pub const fn effective_quorum(&self) -> u32 {
-        match self.quorum {
-            0 => self.majority(),
-            set => set,
-        }
-    }
 }

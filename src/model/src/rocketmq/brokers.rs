@@ -182,13 +182,13 @@ impl Brokers {
 
     /// The heap of each broker in MB. The default is two fifths of the memory limit.
     #[must_use]
-    pub fn heap(&self) -> Option<u64> {
+    pub(crate) fn heap(&self) -> Option<u64> {
         two_fifths_unless_set(self.heap_megabytes, &self.resources)
     }
 
     /// The direct memory of each broker in MB. The default is a quarter of the memory limit.
     #[must_use]
-    pub fn direct_memory(&self) -> Option<u64> {
+    pub(crate) fn direct_memory(&self) -> Option<u64> {
         match self.direct_memory_megabytes {
             0 => Some(self.resources.limits.memory.mebibytes()? / 4),
             set => Some(set.into()),

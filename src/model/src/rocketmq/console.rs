@@ -11,7 +11,7 @@ pub const CONSOLE_PORT: u16 = 8082;
 /// The Secret key that holds the dashboard's user file. The line `NAME=PASSWORD,1` declares an administrator.
 pub const USERS_KEY: &str = "users.properties";
 /// The memory in MB that the console needs in addition to its heap and direct memory.
-pub const CONSOLE_MEMORY_BESIDE_HEAP: u64 = 160;
+pub(crate) const CONSOLE_MEMORY_BESIDE_HEAP: u64 = 160;
 
 /// The RocketMQ web console and its login.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]

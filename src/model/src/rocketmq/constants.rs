@@ -5,7 +5,7 @@ pub const CHART: &str = "rocketmq";
 /// The spacing of the brokers' node ports. Each broker uses its main port, the next one for replication, and a client port two below.
 pub const NODE_PORTS_OF_BROKER: u16 = 4;
 /// The RocketMQ version that the chart installs by default.
-pub const APP_VERSION: &str = "5.4.0";
+pub(crate) const APP_VERSION: &str = "5.4.0";
 /// The port of a name server.
 pub const NAME_SERVER_PORT: u16 = 9876;
 /// A broker's main client port.
@@ -27,7 +27,7 @@ pub const PROXY_LEAVE_SECONDS: u32 = 10;
 /// The seconds that a stopping proxy waits for in-flight calls. A consumer's long poll returns after 20 seconds.
 pub const PROXY_CALLS_SECONDS: u32 = 30;
 /// The seconds allowed for a proxy to exit, in addition to [`PROXY_LEAVE_SECONDS`] and [`PROXY_CALLS_SECONDS`].
-pub const PROXY_STOP_SECONDS: u32 = 20;
+pub(crate) const PROXY_STOP_SECONDS: u32 = 20;
 /// The memory in MB that a proxy needs in addition to its heap and direct memory.
 pub const PROXY_MEMORY_BESIDE_HEAP: u64 = 160;
 /// The upper bound of `nameServers.count`.
@@ -59,4 +59,4 @@ pub const NAME_SERVER_MEMORY_BESIDE_HEAP: u64 = 72;
 /// The memory in MB that a broker needs in addition to its heap and direct memory.
 pub const BROKER_MEMORY_BESIDE_HEAP: u64 = 160;
 /// The smallest heap in MB with which a server starts.
-pub const LEAST_HEAP: u64 = 32;
+pub(crate) const LEAST_HEAP: u64 = 32;

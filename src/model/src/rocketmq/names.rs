@@ -105,7 +105,7 @@ impl ReleaseObjectNames {
 
     /// A controller's `host:port`. It names the controller's own Service, whose IP stays the same when the pod is recreated.
     #[must_use]
-    pub fn controller_address(&self, number: u32) -> String {
+    pub(crate) fn controller_address(&self, number: u32) -> String {
         format!(
             "{}-{number}.{}.svc.{}:{CONTROLLER_PORT}",
             self.controllers(),
@@ -117,7 +117,7 @@ impl ReleaseObjectNames {
     /// The default `brokerName` that the brokers of a group register. It is unique to this release, even if other releases share the name
     /// servers.
     #[must_use]
-    pub fn group_name(&self, group: u32) -> String {
+    pub(crate) fn group_name(&self, group: u32) -> String {
         format!("{}_{}-{group}", self.namespace, self.brokers())
     }
 
@@ -132,7 +132,7 @@ impl ReleaseObjectNames {
 
     /// The address of a name server of this release, `host:port`.
     #[must_use]
-    pub fn name_server_address(&self, number: u32) -> String {
+    pub(crate) fn name_server_address(&self, number: u32) -> String {
         let host = self.host(&self.name_server_pod(number), &self.name_servers());
         format!("{host}:{NAME_SERVER_PORT}")
     }

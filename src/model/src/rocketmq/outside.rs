@@ -62,7 +62,7 @@ pub struct ExternalAccess {
 impl ExternalAccess {
     /// The highest node port reserved for name servers and brokers. It assumes the maximum number of replicas per group.
     #[must_use]
-    pub fn last_node_port(&self, brokers: &Brokers) -> u32 {
+    pub(crate) fn last_node_port(&self, brokers: &Brokers) -> u32 {
         if brokers.enabled {
             self.broker_port(brokers.groups - 1, MOST_REPLICAS)
         } else {

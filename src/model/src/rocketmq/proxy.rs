@@ -83,13 +83,13 @@ pub struct Proxy {
 impl Proxy {
     /// The heap of each proxy in MB. The default is two fifths of the memory limit.
     #[must_use]
-    pub fn heap(&self) -> Option<u64> {
+    pub(crate) fn heap(&self) -> Option<u64> {
         two_fifths_unless_set(self.heap_megabytes, &self.resources)
     }
 
     /// The direct memory in MB for each of a proxy's two servers, gRPC and remoting: an eighth of the memory limit.
     #[must_use]
-    pub fn direct_memory(&self) -> Option<u64> {
+    pub(crate) fn direct_memory(&self) -> Option<u64> {
         Some(self.resources.limits.memory.mebibytes()? / 8)
     }
 

@@ -11,10 +11,10 @@ mod timeouts;
 mod topology;
 mod versions;
 
-pub use self::configuration::{
-    ACCESS_CONFIGURATION, METRICS_CONFIGURATION, OWNED_CONFIGURATION, OWNED_PROXY_CONFIGURATION,
-};
-pub use self::pods::{OWNED_MOUNT_PATHS, OWNED_VOLUMES};
+#[cfg(test)]
+pub(crate) use self::configuration::{ACCESS_CONFIGURATION, OWNED_CONFIGURATION};
+#[cfg(test)]
+use self::pods::{OWNED_MOUNT_PATHS, OWNED_VOLUMES};
 use super::{CHART, Values, properties, risks};
 use crate::model::ChartValues;
 use crate::monitoring::rules as alerts;
@@ -27,7 +27,7 @@ use crate::rules::{common, schedule, shared};
 const REMOVE_BROKERS: &str = "remove_brokers";
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
-pub const RULES: &[Rule<Values>] = &[
+pub(crate) const RULES: &[Rule<Values>] = &[
     rule!(topology::SOMETHING_IS_INSTALLED),
     rule!(topology::OTHER_RELEASE_IS_ANOTHER),
     rule!(topology::ADDRESSES_ARE_DISTINCT),

@@ -4,7 +4,7 @@
 ///
 /// Source: RocketMQ's `BrokerConfig` and `MessageStoreConfig` classes; the broker rereads these properties on each use. The chart overrides
 /// one default: RocketMQ enables `cleanFileForciblyEnable`, which deletes unread messages when the disk is almost full.
-pub const ONLINE: [(&str, &str); 20] = [
+pub(crate) const ONLINE: [(&str, &str); 20] = [
     ("accessMessageInMemoryMaxRatio", "40"),
     ("autoCreateSubscriptionGroup", "true"),
     ("cleanFileForciblyEnable", "false"),
@@ -27,11 +27,6 @@ pub const ONLINE: [(&str, &str); 20] = [
     ("transactionTimeOut", "6000"),
 ];
 
-/// Whether a broker property can be changed without a restart.
-#[must_use]
-pub fn is_online(key: &str) -> bool {
-    ONLINE.iter().any(|(online, _)| *online == key)
-}
 
 /// The names of the broker properties that can change without a restart, joined by spaces for the
 /// templates.

@@ -162,7 +162,7 @@ pub type Desired = crate::desired::DesiredRelease<Values>;
 impl Values {
     /// The estimated maximum duration of an operation in seconds, assuming a rolling restart of all brokers.
     #[must_use]
-    pub fn estimate_seconds(&self) -> u32 {
+    pub(crate) fn estimate_seconds(&self) -> u32 {
         let brokers = if self.brokers.enabled {
             self.brokers.groups * (self.brokers.replicas_per_group + 1)
         } else {
@@ -174,7 +174,7 @@ impl Values {
 
     /// The estimated maximum duration of a scale-in in seconds. It adds the time that consumers get to drain the removed groups.
     #[must_use]
-    pub fn removal_seconds(&self) -> u32 {
+    pub(crate) fn removal_seconds(&self) -> u32 {
         let drain = if self.brokers.enabled {
             self.brokers.drain_minutes * 60
         } else {

@@ -1,7 +1,7 @@
 //! The values of the operation chart `rocketmq-topic-transfer`: the topics to move, the source and target broker groups, and the handling
 //! of undelivered messages.
 
-pub mod rules;
+pub(crate) mod rules;
 
 use std::collections::BTreeMap;
 
@@ -36,11 +36,11 @@ pub struct ClientAccessField {
     pub clients_have_access: bool,
 }
 /// Matches a user topic's name. Brokers accept at most 127 of these characters; names with `%` are reserved for RocketMQ's own topics.
-pub const TOPIC_PATTERN: &str = "^[A-Za-z0-9_-]*$";
+pub(crate) const TOPIC_PATTERN: &str = "^[A-Za-z0-9_-]*$";
 /// Matches `RELEASE` or `RELEASE/FULLNAME`, or the empty string.
-pub const RELEASE_PATTERN: &str = crate::fields::RELEASE_PATTERN;
+pub(crate) const RELEASE_PATTERN: &str = crate::fields::RELEASE_PATTERN;
 /// Matches a namespace name, or the empty string.
-pub const NAMESPACE_PATTERN: &str = "^([a-z0-9]([a-z0-9-]*[a-z0-9])?)?$";
+pub(crate) const NAMESPACE_PATTERN: &str = "^([a-z0-9]([a-z0-9-]*[a-z0-9])?)?$";
 /// Matches a RocketMQ cluster name or broker group name, or the empty string.
 pub const CLUSTER_PATTERN: &str = "^[A-Za-z0-9_.-]*$";
 /// The shortest client route refresh interval that a transfer may assume, in seconds.
@@ -418,7 +418,7 @@ impl Values {
 
     /// The estimated maximum duration of the transfer of all topics in seconds, including a rollback after a failure.
     #[must_use]
-    pub fn estimate_seconds(&self) -> u32 {
+    pub(crate) fn estimate_seconds(&self) -> u32 {
         let each = TRANSFER_SECONDS
             + LOOKS_AT_ROUTES * self.client_route_refresh_seconds
             + 2 * 60 * self.drain_minutes;

@@ -7,7 +7,7 @@ use crate::rules::text::text_is_printable;
 use crate::rules::{common, shared};
 
 /// The maximum length of the full name, which is used as a label value and in the Job's name.
-pub const LONGEST_FULL_NAME: usize = 63;
+pub(crate) const LONGEST_FULL_NAME: usize = 63;
 
 /// Example values with the required topic, source and target, and optionally more fields.
 macro_rules! with_sides {
@@ -30,7 +30,7 @@ fn helpers(values: &Values, name: &str) -> Option<u64> {
 }
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
-pub const RULES: &[Rule<Values>] = &[
+pub(crate) const RULES: &[Rule<Values>] = &[
     rule!(RuleSpec {
         // Use the ID of the generic required-field rule, so that reports and offerings treat an
         // empty `topic` as a missing field.

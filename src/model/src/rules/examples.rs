@@ -3,23 +3,23 @@
 use super::RuleTestCase;
 
 /// The default release name of an example.
-pub const RELEASE: &str = "orders";
+pub(crate) const RELEASE: &str = "orders";
 
 /// An example that every rule accepts.
 #[must_use]
-pub const fn accepted(values: &'static str) -> RuleTestCase {
+pub(crate) const fn accepted(values: &'static str) -> RuleTestCase {
     named(RELEASE, values, &[])
 }
 
 /// An example that a rule refuses, at these paths.
 #[must_use]
-pub const fn refused(values: &'static str, paths: &'static [&'static str]) -> RuleTestCase {
+pub(crate) const fn refused(values: &'static str, paths: &'static [&'static str]) -> RuleTestCase {
     named(RELEASE, values, paths)
 }
 
 /// An example with a custom release name, for rules about object names.
 #[must_use]
-pub const fn named(
+pub(crate) const fn named(
     release: &'static str,
     values: &'static str,
     paths: &'static [&'static str],

@@ -59,7 +59,7 @@ fn prepend(value: &mut Value, key: &str, wanted: Vec<Value>) {
 }
 
 /// Carries the policy out on a document.
-pub fn apply(document: &mut Value) {
+pub(crate) fn apply(document: &mut Value) {
     object(document, None);
 }
 

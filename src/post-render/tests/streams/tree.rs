@@ -10,7 +10,7 @@ use granit_parser::{Event, Parser, ScalarStyle};
 use serde_json::{Map, Value};
 
 /// Reads all documents of a stream.
-pub fn read(text: &str) -> Result<Vec<Value>, String> {
+pub(crate) fn read(text: &str) -> Result<Vec<Value>, String> {
     let options =
         granit_parser::options! { emit_comments: false, block_scalar_eof_without_line_feed: true };
     let mut events = Vec::new();
@@ -117,16 +117,16 @@ fn is_text(text: &str) -> bool {
 const MARKS: &[u8] = b" \n\t\r:-#'\"[]{}&*!|>%@,?~";
 
 /// Numbers that look random and are the same for the same seed.
-pub struct Random(u64);
+pub(crate) struct Random(u64);
 
 impl Random {
     /// Begins with a seed.
-    pub fn new(seed: u64) -> Self {
+    pub(crate) fn new(seed: u64) -> Self {
         Self(seed.wrapping_mul(0x9E37_79B9_7F4A_7C15) | 1)
     }
 
     /// A number below another one.
-    pub fn below(&mut self, end: usize) -> usize {
+    pub(crate) fn below(&mut self, end: usize) -> usize {
         self.0 ^= self.0 << 13;
         self.0 ^= self.0 >> 7;
         self.0 ^= self.0 << 17;
@@ -142,7 +142,7 @@ impl Random {
     }
 
     /// A text with some bytes changed, removed, doubled or moved.
-    pub fn damaged(&mut self, text: &str) -> Vec<u8> {
+    pub(crate) fn damaged(&mut self, text: &str) -> Vec<u8> {
         let mut bytes = text.as_bytes().to_vec();
         for _ in 0..=self.below(4) {
             let place = self.below(bytes.len());
@@ -199,7 +199,7 @@ const SCALARS: [&str; 30] = [
 ];
 
 /// A document of some kind in some layout.
-pub fn random_document(random: &mut Random) -> String {
+pub(crate) fn random_document(random: &mut Random) -> String {
     let kind = random.of(&[
         "ConfigMap",
         "Pod",

@@ -21,14 +21,14 @@ use tempfile::TempDir;
 use crate::server::Server;
 
 /// The name of a robot as Harbor makes them.
-pub const ROBOT: &str = "robot$team+ci";
+pub(crate) const ROBOT: &str = "robot$team+ci";
 
 /// Its secret, which no output may have in it.
-pub const SECRET: &str = "a:secret of $HOME";
+pub(crate) const SECRET: &str = "a:secret of $HOME";
 
 /// How the front asks who it is.
 #[derive(Clone)]
-pub enum Asks {
+pub(crate) enum Asks {
     /// For a name and a password.
     Basic,
     /// For a token of a token server: its own unless another one is named.
@@ -40,7 +40,7 @@ pub enum Asks {
 
 /// What the front does.
 #[derive(Clone)]
-pub struct Rules {
+pub(crate) struct Rules {
     /// How it asks.
     pub asks: Asks,
     /// Whether it speaks TLS.
@@ -70,7 +70,7 @@ impl Default for Rules {
 
 /// One request as it came.
 #[derive(Clone, Debug)]
-pub struct Request {
+pub(crate) struct Request {
     /// `GET /v2/`.
     pub line: String,
     /// The header `Authorization`, or nothing.
@@ -80,7 +80,7 @@ pub struct Request {
 }
 
 /// The front, and all that came to it. Dropped, it ends with the registry behind it.
-pub struct Front {
+pub(crate) struct Front {
     /// Host and port.
     pub address: String,
     state: Arc<State>,
@@ -99,7 +99,7 @@ struct State {
 
 impl Front {
     /// Starts it with a registry of its own behind it.
-    pub fn start(rules: Rules) -> Self {
+    pub(crate) fn start(rules: Rules) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap().to_string();
         let certificates = TempDir::new().unwrap();
@@ -142,17 +142,17 @@ impl Front {
     }
 
     /// The certificate of the authority.
-    pub fn authority(&self) -> PathBuf {
+    pub(crate) fn authority(&self) -> PathBuf {
         self.certificates.path().join("authority.crt")
     }
 
     /// The registry behind the front, which asks nobody.
-    pub fn behind(&self) -> &Server {
+    pub(crate) fn behind(&self) -> &Server {
         &self.state.registry
     }
 
     /// All requests so far.
-    pub fn requests(&self) -> Vec<Request> {
+    pub(crate) fn requests(&self) -> Vec<Request> {
         self.state.requests.lock().unwrap().clone()
     }
 }

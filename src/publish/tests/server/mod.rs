@@ -8,7 +8,7 @@ use std::process::{Child, Command, Stdio};
 use tempfile::TempDir;
 
 /// A registry with storage of its own, ended when dropped.
-pub struct Server {
+pub(crate) struct Server {
     child: Child,
     /// Host and port.
     pub address: String,
@@ -17,7 +17,7 @@ pub struct Server {
 
 impl Server {
     /// Starts it on a free port of the loopback interface.
-    pub fn start() -> Self {
+    pub(crate) fn start() -> Self {
         let storage = TempDir::new().unwrap();
         let settings = storage.path().join("registry.yaml");
         // Port 0 lets the kernel choose; the registry's log says which port it is.
@@ -58,7 +58,7 @@ impl Server {
     }
 
     /// The status and the body of a GET, with `accept` as the accepted media type.
-    pub fn get(&self, path: &str, accept: &str) -> (String, Vec<u8>) {
+    pub(crate) fn get(&self, path: &str, accept: &str) -> (String, Vec<u8>) {
         let mut stream = TcpStream::connect(&self.address).unwrap();
         write!(
             stream,

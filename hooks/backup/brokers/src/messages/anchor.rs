@@ -14,7 +14,7 @@ impl MessageFingerprint {
         Self(format!("{position}:{stored}:{born}:{queue}:{offset}"))
     }
 
-    pub fn of(record: &CommitLogRecord) -> Self {
+    pub(crate) fn of(record: &CommitLogRecord) -> Self {
         Self::new(
             record.log_offset,
             (record.stored, record.born),
@@ -24,13 +24,17 @@ impl MessageFingerprint {
     }
 
     /// Returns the message's commit log offset, or `None` if the anchor is empty.
-    pub fn position(&self) -> Option<u64> {
+    pub(crate) fn position(&self) -> Option<u64> {
         self.0.split_once(':')?.0.parse().ok()
     }
 
     /// Checks whether the broker at `address` has this message. An error does not mean that the
     /// message is missing.
-    pub async fn is_held_by(&self, client: &Client, address: &str) -> Result<bool, CallError> {
+    pub(crate) async fn is_held_by(
+        &self,
+        client: &Client,
+        address: &str,
+    ) -> Result<bool, CallError> {
         let Some(log_offset) = self.position() else {
             return Ok(true);
         };

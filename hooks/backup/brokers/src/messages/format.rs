@@ -94,7 +94,7 @@ pub(super) struct MasterSample {
 impl MasterSample {
     /// Merges a later sample into this one. Its `deleted` and `probes` replace the current values,
     /// so the caller must first move that evidence out of the later sample.
-    pub fn update(&mut self, mut later: Self) {
+    pub(crate) fn update(&mut self, mut later: Self) {
         self.tables.update(std::mem::take(&mut later.tables));
         *self = Self {
             tables: std::mem::take(&mut self.tables),
@@ -105,7 +105,7 @@ impl MasterSample {
     /// Returns the start offset of the first commit log file that the master still has, and that
     /// was recorded in full by a recording that starts at `offset`. Partly recorded files are
     /// skipped: a new master may still have files that had expired on its predecessor.
-    pub fn first_file(&self, offset: u64) -> u64 {
+    pub(crate) fn first_file(&self, offset: u64) -> u64 {
         let start = offset.max(self.start);
         start
             .checked_next_multiple_of(self.file_size)
@@ -113,7 +113,7 @@ impl MasterSample {
     }
 
     /// Appends the sample to the recording, and returns the timestamp of its last frame.
-    pub fn push(&self, state: &mut QueueState, group: usize) -> Option<i64> {
+    pub(crate) fn push(&self, state: &mut QueueState, group: usize) -> Option<i64> {
         let bytes = serde_json::to_vec(self).ok()?;
         let (mut left, mut time) = (bytes.len(), None);
         // A sample in which only the progress of timer messages has changed counts as idle, because

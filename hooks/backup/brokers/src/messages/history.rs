@@ -39,7 +39,7 @@ impl TopicTableChange {
     /// only if that message preceded the change. `restart` is the commit log offset at which a
     /// queue restarted from 0. If the restart precedes the check, new messages may have refilled
     /// the queue, so the check proves nothing.
-    pub fn left_topic_intact(&self, topic: &str, first: u64, restart: Option<u64>) -> bool {
+    pub(crate) fn left_topic_intact(&self, topic: &str, first: u64, restart: Option<u64>) -> bool {
         self.suspects.as_ref().is_some_and(|suspects| {
             first < self.after
                 && !suspects.contains(topic)
@@ -83,7 +83,7 @@ pub(super) struct TopicDeletion {
 }
 
 impl TopicDeletion {
-    pub fn include(&mut self, other: Self) {
+    pub(crate) fn include(&mut self, other: Self) {
         self.before = self.before.max(other.before);
         self.sequence = self.sequence.max(other.sequence);
     }
@@ -122,7 +122,7 @@ pub(super) struct TopicHistory {
 
 impl TopicHistory {
     /// Assigns the next sequence number to `sample`, and moves its evidence into the history.
-    pub fn review(&mut self, sample: &mut MasterSample) -> Result<()> {
+    pub(crate) fn review(&mut self, sample: &mut MasterSample) -> Result<()> {
         self.count += 1;
         sample.sequence = self.count;
         if self.count == 1 {
@@ -154,7 +154,11 @@ impl TopicHistory {
 
     /// Like [`Self::review`], for a base backup. A base backup repeats the last sample with all its
     /// tables, and adds the end offsets of all queues.
-    pub fn review_base(&mut self, sample: &mut MasterSample, ends: QueueEndsByTopic) -> Result<()> {
+    pub(crate) fn review_base(
+        &mut self,
+        sample: &mut MasterSample,
+        ends: QueueEndsByTopic,
+    ) -> Result<()> {
         // Mark the sample as checked for deleted topics. A base backup only repeats the previous
         // sample of the master's state, so no topic can have been deleted between the two.
         (sample.coverage, self.last_before) = (TopicDeletionCheck::Probed, sample.end);
@@ -185,7 +189,7 @@ impl TopicHistory {
 
     /// Discards the per-topic evidence from samples after `sequence`, so that deletions after the
     /// restore point have no effect.
-    pub fn cut(&mut self, sequence: u64) {
+    pub(crate) fn cut(&mut self, sequence: u64) {
         for trace in self.traces.values_mut() {
             trace.probes.retain(|it| it.sequence <= sequence);
             trace.removals.retain(|it| it.change.sequence <= sequence);

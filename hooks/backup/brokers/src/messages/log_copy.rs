@@ -90,7 +90,7 @@ pub(super) struct CommitLogRewriter<'a> {
 
 impl<'a> CommitLogRewriter<'a> {
     /// `time` is the time of the restore point, in Unix milliseconds.
-    pub fn new(group: &'a BrokerGroupRestorePlan, time: i64) -> Self {
+    pub(crate) fn new(group: &'a BrokerGroupRestorePlan, time: i64) -> Self {
         Self {
             group,
             log: RecordSplitter::new(group.log.start),
@@ -105,7 +105,7 @@ impl<'a> CommitLogRewriter<'a> {
     }
 
     /// Appends the restored form of a frame's records to `output`.
-    pub fn add(&mut self, frame: &ReplicationFrame, output: &mut Vec<u8>) -> Result<()> {
+    pub(crate) fn add(&mut self, frame: &ReplicationFrame, output: &mut Vec<u8>) -> Result<()> {
         let (group, ledger) = (self.group, &mut self.ledger);
         if frame.time <= group.since || self.log.position() >= group.log.end {
             return Ok(());
@@ -138,7 +138,7 @@ impl<'a> CommitLogRewriter<'a> {
     }
 
     /// Fails unless each recorded message is restored, deleted or expired, and each queue ends as planned.
-    pub fn finish(self) -> Result<MessageCounts> {
+    pub(crate) fn finish(self) -> Result<MessageCounts> {
         let (group, ledger) = (self.group, self.ledger);
         if self.log.position() < group.log.end {
             return Err(damaged("it has changed since it was verified"));

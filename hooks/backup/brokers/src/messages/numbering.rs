@@ -33,7 +33,10 @@ impl QueueRenumbering {
     /// Assigns consecutive offsets to `runs`, which must be neither deleted nor expired. If
     /// `has_history` is false, the commit log starts at offset 0, so every queue must start at 0
     /// too.
-    pub fn of<'a>(runs: impl Iterator<Item = &'a ConsecutiveMessages>, has_history: bool) -> Self {
+    pub(crate) fn of<'a>(
+        runs: impl Iterator<Item = &'a ConsecutiveMessages>,
+        has_history: bool,
+    ) -> Self {
         let mut next = (!has_history).then_some(0);
         let place = |run: &ConsecutiveMessages| {
             let placement = RunOffsetMapping {
@@ -48,38 +51,38 @@ impl QueueRenumbering {
     }
 
     /// Leaves every message at its recorded offset.
-    pub fn keep_offsets(&mut self) {
+    pub(crate) fn keep_offsets(&mut self) {
         for placement in &mut self.0 {
             placement.restored = placement.recorded.start;
         }
     }
 
     /// Whether any message is restored at a different offset than it was recorded at.
-    pub fn is_changed(&self) -> bool {
+    pub(crate) fn is_changed(&self) -> bool {
         self.0.iter().any(|it| it.restored != it.recorded.start)
     }
 
     /// Whether two recorded messages have the same queue offset.
-    pub fn has_overlap(&self) -> bool {
+    pub(crate) fn has_overlap(&self) -> bool {
         let mut pairs = self.0.iter().zip(self.0.iter().skip(1));
         pairs.any(|(one, next)| next.recorded.start < one.recorded.end)
     }
 
     /// Returns the queue's next offset after the restore, or `None` if it has no messages.
-    pub fn end(&self) -> Option<u64> {
+    pub(crate) fn end(&self) -> Option<u64> {
         self.0.last().map(|it| it.moved(it.recorded.end))
     }
 
     /// Returns the restored queue offset of the message at commit log offset `position`, or `None`
     /// if the message precedes all restored runs.
-    pub fn offset_of(&self, position: u64, offset: u64) -> Option<u64> {
+    pub(crate) fn offset_of(&self, position: u64, offset: u64) -> Option<u64> {
         let placement = self.0.iter().rfind(|it| it.position <= position)?;
         Some(placement.moved(offset))
     }
 
     /// Translates a consumer's committed offset. If the offset falls into several runs, the
     /// earliest is used, so that the consumer skips no message.
-    pub fn resume_at(&self, committed: u64) -> u64 {
+    pub(crate) fn resume_at(&self, committed: u64) -> u64 {
         match self.0.iter().find(|it| committed <= it.recorded.end) {
             Some(placement) if self.is_changed() => placement.moved(committed),
             _ if self.is_changed() => self.end().unwrap_or(committed),

@@ -250,7 +250,7 @@ pub(super) struct FrameDispatcher {
 }
 
 impl FrameDispatcher {
-    pub fn new(origin: BaseBackupDocument, point: RestoreTime) -> Self {
+    pub(crate) fn new(origin: BaseBackupDocument, point: RestoreTime) -> Self {
         Self {
             point,
             listed: origin.time,
@@ -261,7 +261,7 @@ impl FrameDispatcher {
         }
     }
 
-    pub fn add(&mut self, frame: &ReplicationFrame) -> Result<()> {
+    pub(crate) fn add(&mut self, frame: &ReplicationFrame) -> Result<()> {
         let (group, time, is_end) = (
             frame.shard % SAMPLE,
             self.point.time,
@@ -301,7 +301,7 @@ impl FrameDispatcher {
         Ok(())
     }
 
-    pub fn finish(mut self) -> Result<Vec<BrokerGroupRestorePlan>> {
+    pub(crate) fn finish(mut self) -> Result<Vec<BrokerGroupRestorePlan>> {
         // Drop the broker groups that were added after the restore point. They have neither a
         // message nor a sample before it.
         while let Some(last) = self.scans.last_entry().filter(|entry| {
@@ -328,23 +328,6 @@ impl FrameDispatcher {
 }
 
 impl MessageRestorePlan<'_> {
-    /// Reads the recording again, and passes each group's commit log to `write`, in order. Returns
-    /// the number of restored messages. `write` gets only verified bytes, so a retry may keep them.
-    ///
-    /// # Errors
-    /// When the store or `write` fails.
-    pub fn copy_logs(
-        &self,
-        control: &TaskHandle,
-        write: &mut dyn FnMut(usize, &[u8]) -> Result<()>,
-    ) -> Result<u64> {
-        Ok(self
-            .copy(control, write)?
-            .iter()
-            .map(|it| it.restored)
-            .sum())
-    }
-
     /// Like [`Self::copy_logs`], but returns each group's counts of restored, deleted and expired
     /// messages.
     ///

@@ -68,13 +68,13 @@ struct PopCheckpoint {
 pub(super) struct OpenPopCheckpoints(HashMap<(String, u32, i64, i64), PopCheckpoint>);
 
 impl OpenPopCheckpoints {
-    pub fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.0.len()
     }
 
     /// Updates the open checkpoints from a record of a system topic. Checkpoints and
     /// acknowledgements pass through the timer topic, and then the revive topic.
-    pub fn note(&mut self, record: &CommitLogRecord) {
+    pub(crate) fn note(&mut self, record: &CommitLogRecord) {
         let has_expired = record.topic.starts_with(REVIVE_PREFIX);
         if !has_expired && !record.property("REAL_TOPIC").starts_with(REVIVE_PREFIX) {
             return;
@@ -114,7 +114,7 @@ impl OpenPopCheckpoints {
 
     /// Drops the checkpoints whose messages the broker has already moved to a retry topic, from
     /// which they are redelivered anyway.
-    pub fn forget_revived(&mut self, cluster: &str, offsets: &ConsumerOffsets) {
+    pub(crate) fn forget_revived(&mut self, cluster: &str, offsets: &ConsumerOffsets) {
         let revived = offsets.get(&format!("{REVIVE_PREFIX}{cluster}@{REVIVE_GROUP}"));
         let is_revived = |(queue, offset): (u32, u64)| {
             revived
@@ -126,7 +126,7 @@ impl OpenPopCheckpoints {
     }
 
     /// Rewinds each consumer group's offsets to its first unacknowledged message.
-    pub fn rewind(&self, offsets: &mut ConsumerOffsets) {
+    pub(crate) fn rewind(&self, offsets: &mut ConsumerOffsets) {
         for ((key, queue, ..), checkpoint) in &self.0 {
             let committed = offsets
                 .get_mut(key)

@@ -45,7 +45,12 @@ struct QueueReset<'a> {
 impl TopicMessageRuns {
     /// Adds a message to its queue's last run, or starts a new run. A gap in a system topic starts
     /// no run, because the broker's own delivery progress refers to the recorded offsets.
-    pub fn note(&mut self, record: &CommitLogRecord, is_system: bool, deleted_by: Option<u64>) {
+    pub(crate) fn note(
+        &mut self,
+        record: &CommitLogRecord,
+        is_system: bool,
+        deleted_by: Option<u64>,
+    ) {
         let stored = MessageLocation {
             position: record.log_offset,
             time: record.stored,
@@ -72,7 +77,7 @@ impl TopicMessageRuns {
         }
     }
 
-    pub fn runs(&self) -> impl Iterator<Item = &ConsecutiveMessages> {
+    pub(crate) fn runs(&self) -> impl Iterator<Item = &ConsecutiveMessages> {
         self.queues.values().flatten()
     }
 
@@ -109,7 +114,7 @@ impl TopicMessageRuns {
     /// topic, including all runs of messages that began before the commit log offset `from`.
     /// Returns `None` if the evidence contradicts that: an old run continues after the change, or
     /// `next`, the next reading of queue end offsets, found an old queue intact.
-    pub fn deletion_by(
+    pub(crate) fn deletion_by(
         &self,
         change: &TopicTableChange,
         from: u64,
@@ -174,7 +179,7 @@ impl TopicMessageRuns {
     ///
     /// If the message at 700 had queue offset 1, queue 1 would have survived the change. Queue 0
     /// was then lost, not deleted, so all four messages are restored.
-    pub fn add_hidden_deletions(
+    pub(crate) fn add_hidden_deletions(
         &self,
         name: &str,
         changes: &[TopicTableChange],

@@ -77,7 +77,7 @@ pub(super) struct BrokerGroupScan {
 }
 
 impl BrokerGroupScan {
-    pub fn of_base(origin: BaseBackupGroupState) -> Self {
+    pub(crate) fn of_base(origin: BaseBackupGroupState) -> Self {
         Self {
             end: origin.start,
             base_end: origin.sample.end,
@@ -88,7 +88,7 @@ impl BrokerGroupScan {
     }
 
     /// Starts the scan of a broker group that was added after the time `since`.
-    pub fn added(since: i64) -> Self {
+    pub(crate) fn added(since: i64) -> Self {
         Self {
             origin: BaseBackupGroupState {
                 since,
@@ -100,7 +100,7 @@ impl BrokerGroupScan {
     }
 
     /// Scans the messages in a frame, up to the store time `limit` in Unix milliseconds.
-    pub fn add_bytes(&mut self, frame: &ReplicationFrame, limit: i64) -> Result<()> {
+    pub(crate) fn add_bytes(&mut self, frame: &ReplicationFrame, limit: i64) -> Result<()> {
         if self.is_cut || frame.time <= self.origin.since {
             return Ok(());
         }
@@ -152,7 +152,7 @@ impl BrokerGroupScan {
 
     /// Adds the base backup's tables to the topic history, once, because they may not appear in any
     /// recorded frame. Call this before adding any later sample.
-    pub fn review_base(&mut self) -> Result<()> {
+    pub(crate) fn review_base(&mut self) -> Result<()> {
         if std::mem::replace(&mut self.has_reviewed_base, true) {
             return Ok(());
         }
@@ -165,7 +165,7 @@ impl BrokerGroupScan {
 
     /// Adds a sample. A sample from after the restore point is not applied: it only supplies
     /// evidence about the topic changes just before that point.
-    pub fn add_sample(
+    pub(crate) fn add_sample(
         &mut self,
         time: i64,
         mut sample: MasterSample,

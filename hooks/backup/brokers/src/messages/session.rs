@@ -74,7 +74,7 @@ fn restart_log_copy(state: &mut QueueState, group: usize) {
 impl RecorderSession<'_> {
     /// Runs one tick, and returns whether the recording has every message stored before this call.
     /// `start` spawns the log reader of a new broker group.
-    pub fn confirm(
+    pub(crate) fn confirm(
         &self,
         control: &TaskHandle,
         start: &mut dyn FnMut(Arc<GroupRecordingState>),

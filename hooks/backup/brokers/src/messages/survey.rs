@@ -182,7 +182,7 @@ impl BrokerEndpoints {
     ///
     /// # Errors
     /// When the broker does not respond.
-    pub async fn queue_end(&self, address: &str, topic: &str, queue: u32) -> Result<u64> {
+    pub(crate) async fn queue_end(&self, address: &str, topic: &str, queue: u32) -> Result<u64> {
         let end = self
             .client
             .stored_bound(address, (topic, queue), true)

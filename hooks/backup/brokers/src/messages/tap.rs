@@ -63,7 +63,7 @@ struct AppendPosition {
 }
 
 impl CommitLogRecorder {
-    pub fn new(group: usize) -> Self {
+    pub(crate) fn new(group: usize) -> Self {
         Self {
             group,
             link: Mutex::default(),
@@ -79,7 +79,7 @@ impl CommitLogRecorder {
     }
 
     /// Streams the commit log until the recording chain ends or is closed.
-    pub fn run(&self, writer: &LogChainWriter) {
+    pub(crate) fn run(&self, writer: &LogChainWriter) {
         let mut last = None;
         while writer.queue.state().is_recording() {
             let source = locked(&self.link).source.clone();

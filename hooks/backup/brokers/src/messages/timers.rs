@@ -49,7 +49,7 @@ impl ObsoleteTimers {
     /// Processes a record of the timer topic. A broker rewrites a distant timer every few days,
     /// which makes the earlier record obsolete. A recall makes both itself and the recalled message
     /// obsolete.
-    pub fn note(&mut self, record: &CommitLogRecord) {
+    pub(crate) fn note(&mut self, record: &CommitLogRecord) {
         let is_recall = !record.property("TIMER_DEL_UNIQKEY").is_empty();
         if is_recall || !record.property("TIMER_ROLL_TIMES").is_empty() {
             self.obsolete_before
@@ -59,7 +59,7 @@ impl ObsoleteTimers {
 
     /// Whether a record of the timer topic has yet to be delivered. Pop consumers' timers never
     /// count, because the restore rewinds their offsets instead.
-    pub fn is_pending(&self, record: &CommitLogRecord, progress: TimerProgress) -> bool {
+    pub(crate) fn is_pending(&self, record: &CommitLogRecord, progress: TimerProgress) -> bool {
         let is_delivered = record.offset < progress.offset && due(record) < progress.time;
         let is_obsolete = || {
             key(record)

@@ -31,7 +31,7 @@ pub(super) struct TopicTable {
 }
 
 impl TopicTable {
-    pub fn of(tables: &BrokerStateTables) -> Result<Self> {
+    pub(crate) fn of(tables: &BrokerStateTables) -> Result<Self> {
         let json = tables.json(TOPICS)?;
         let (version, topics) = (&json["dataVersion"], json["topicConfigTable"].as_object());
         let numbers = version["counter"]
@@ -52,7 +52,10 @@ impl TopicTable {
     }
 
     /// Returns the topics that this table has and `other` lacks.
-    pub fn topics_missing_from<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a String> {
+    pub(crate) fn topics_missing_from<'a>(
+        &'a self,
+        other: &'a Self,
+    ) -> impl Iterator<Item = &'a String> {
         self.queues
             .keys()
             .filter(|name| !other.queues.contains_key(*name))
@@ -60,14 +63,14 @@ impl TopicTable {
 
     /// Returns the number of changes since an `earlier` table, or `None` unless the same master
     /// made them all. A new master counts from its own, older copy of the table.
-    pub fn changes_since(&self, earlier: &Self) -> Option<i64> {
+    pub(crate) fn changes_since(&self, earlier: &Self) -> Option<i64> {
         let (own, earlier) = self.version.zip(earlier.version)?;
         let count = own.counter.checked_sub(earlier.counter)?;
         (own.epoch == earlier.epoch && own.time >= earlier.time && count >= 0).then_some(count)
     }
 
     /// Whether a topic that both tables list may have been deleted and recreated in between.
-    pub fn may_hide_deletion(&self, earlier: &Self) -> bool {
+    pub(crate) fn may_hide_deletion(&self, earlier: &Self) -> bool {
         let visible =
             self.topics_missing_from(earlier).count() + earlier.topics_missing_from(self).count();
         let hidden = self.changes_since(earlier).zip(i64::try_from(visible).ok());
@@ -76,7 +79,7 @@ impl TopicTable {
 
     /// Whether the version advanced by exactly one deletion and one creation. If a topic was
     /// recreated, the table's timestamp is then the time of its creation.
-    pub fn fits_one_recreation(&self, earlier: &Self) -> bool {
+    pub(crate) fn fits_one_recreation(&self, earlier: &Self) -> bool {
         self.changes_since(earlier) == Some(RECREATION)
     }
 }

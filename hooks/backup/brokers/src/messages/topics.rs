@@ -26,7 +26,7 @@ pub(super) struct RestoredTopics {
 }
 
 impl RestoredTopics {
-    pub fn of(scan: &BrokerGroupScan, sample: &MasterSample) -> Result<Self> {
+    pub(crate) fn of(scan: &BrokerGroupScan, sample: &MasterSample) -> Result<Self> {
         let (history, untraced) = (&scan.history, TopicDeletionEvidence::default());
         let seen = history
             .traces

@@ -73,7 +73,7 @@ pub(super) struct PolledTopicState {
 
 impl DeletionWatcher {
     /// Updates the expected end of a queue from a recorded message.
-    pub fn note(&mut self, record: &CommitLogRecord) {
+    pub(crate) fn note(&mut self, record: &CommitLogRecord) {
         if !record.is_queued() || is_system_topic(&record.topic, |_| false) {
             return;
         }
@@ -92,7 +92,7 @@ impl DeletionWatcher {
 
     /// Adds the queue end offsets of a base backup, which include the messages that an earlier
     /// recorder process recorded.
-    pub fn learn(&mut self, ends: &QueueEndsByTopic) {
+    pub(crate) fn learn(&mut self, ends: &QueueEndsByTopic) {
         self.has_learned = true;
         for (name, queues) in ends
             .iter()
@@ -116,7 +116,7 @@ impl DeletionWatcher {
     }
 
     /// Whether all messages are known to be those of `helm test`.
-    pub fn has_only_tests(&self) -> bool {
+    pub(crate) fn has_only_tests(&self) -> bool {
         self.has_learned && self.topics.keys().all(|name| is_temporary(name))
     }
 
@@ -177,7 +177,7 @@ impl DeletionWatcher {
 
     /// Reads the queues that may have changed along with the master's `tables`, and adds new
     /// evidence to `sample`. `read` overwrites each entry with the end offset of its queue.
-    pub async fn probe(
+    pub(crate) async fn probe(
         watch: &Mutex<Self>,
         interval: StateSinceLastSample,
         read: impl AsyncFn(&mut QueueEndsByTopic) -> Result<()>,
@@ -232,7 +232,7 @@ impl DeletionWatcher {
 
     /// Updates the expectations with the result of [`Self::probe`], once its sample has been
     /// recorded.
-    pub fn accept(&mut self, PolledTopicState { table, ends }: PolledTopicState) {
+    pub(crate) fn accept(&mut self, PolledTopicState { table, ends }: PolledTopicState) {
         for (name, ends) in ends {
             let is_unlisted = !table.queues.contains_key(&name);
             if is_unlisted && !has_messages(&ends) {

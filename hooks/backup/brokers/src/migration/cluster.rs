@@ -25,7 +25,11 @@ pub(super) struct ManagementApi {
 }
 
 impl ManagementApi {
-    pub fn new(client: Client, addresses: Vec<String>, explain: fn(&Error) -> Problem) -> Self {
+    pub(crate) fn new(
+        client: Client,
+        addresses: Vec<String>,
+        explain: fn(&Error) -> Problem,
+    ) -> Self {
         Self {
             client,
             addresses,
@@ -34,7 +38,7 @@ impl ManagementApi {
         }
     }
 
-    pub fn target(release: &RabbitmqDefinitionsClient) -> Self {
+    pub(crate) fn target(release: &RabbitmqDefinitionsClient) -> Self {
         Self::new(release.client.clone(), release.addresses.clone(), |error| {
             let why = without_uris(&error.to_string());
             let remedy = if why.contains("deprecated") {
@@ -47,7 +51,7 @@ impl ManagementApi {
     }
 
     /// Sends an idempotent request, and repeats it on the other nodes if there is no response.
-    pub async fn call<T>(
+    pub(crate) async fn call<T>(
         &self,
         mut send: impl AsyncFnMut(&Client, &str) -> std::result::Result<T, Error>,
     ) -> Result<T> {
@@ -66,13 +70,13 @@ impl ManagementApi {
         }
     }
 
-    pub async fn get(&self, path: &[&str]) -> Result<Value> {
+    pub(crate) async fn get(&self, path: &[&str]) -> Result<Value> {
         self.call(async |client, address| client.get(address, path, &[CURRENT]).await)
             .await
     }
 
     /// Reads an object, or null if it does not exist.
-    pub async fn find(&self, path: &[&str]) -> Result<Value> {
+    pub(crate) async fn find(&self, path: &[&str]) -> Result<Value> {
         self.call(
             async |client, address| match client.get(address, path, &[]).await {
                 Err(error) if error.status() == Some(404) => Ok(Value::Null),
@@ -82,13 +86,13 @@ impl ManagementApi {
         .await
     }
 
-    pub async fn list(&self, path: &[&str]) -> Result<Vec<Value>> {
+    pub(crate) async fn list(&self, path: &[&str]) -> Result<Vec<Value>> {
         self.call(async |client, address| client.get(address, path, &[CURRENT]).await)
             .await
     }
 
     /// Streams a long list from the management API, and calls `visit` for each entry.
-    pub async fn scan(
+    pub(crate) async fn scan(
         &self,
         list: &str,
         query: &[(&str, &str)],
@@ -100,22 +104,22 @@ impl ManagementApi {
         .await
     }
 
-    pub async fn nodes(&self) -> Result<Vec<Node>> {
+    pub(crate) async fn nodes(&self) -> Result<Vec<Node>> {
         self.call(async |client, address| client.nodes(address).await)
             .await
     }
 
-    pub async fn export(&self) -> Result<String> {
+    pub(crate) async fn export(&self) -> Result<String> {
         self.call(async |client, address| client.export_definitions(address).await)
             .await
     }
 
-    pub async fn declare(&self, id: &DefinitionId, fields: &Value) -> Result<()> {
+    pub(crate) async fn declare(&self, id: &DefinitionId, fields: &Value) -> Result<()> {
         self.call(async |client, address| client.declare(address, id, fields).await)
             .await
     }
 
-    pub async fn delete(&self, id: &DefinitionId) -> Result<()> {
+    pub(crate) async fn delete(&self, id: &DefinitionId) -> Result<()> {
         self.call(async |client, address| client.delete(address, id).await)
             .await
     }

@@ -25,7 +25,7 @@ pub(super) enum MoveDecision {
 }
 
 impl MoveDecision {
-    pub fn obstacle(self) -> Option<&'static str> {
+    pub(crate) fn obstacle(self) -> Option<&'static str> {
         Some(match self {
             Self::Move | Self::Batch(_) => return None,
             Self::Full => {

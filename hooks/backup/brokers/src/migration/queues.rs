@@ -17,7 +17,7 @@ pub(super) struct QueueKey {
 }
 
 impl QueueKey {
-    pub fn of(fields: &Value) -> Self {
+    pub(crate) fn of(fields: &Value) -> Self {
         Self {
             vhost: text(fields, "vhost").to_owned(),
             name: text(fields, "name").to_owned(),
@@ -72,7 +72,7 @@ pub(super) fn temporary(fields: &Value) -> Option<&'static str> {
 impl Queue {
     /// Returns a numeric queue setting. If both the queue argument and the policy set it, the lower
     /// value applies.
-    pub fn limit(&self, name: &str) -> Option<u64> {
+    pub(crate) fn limit(&self, name: &str) -> Option<u64> {
         [&self.arguments[format!("x-{name}")], &self.policy[name]]
             .into_iter()
             .filter_map(Value::as_u64)
@@ -80,7 +80,7 @@ impl Queue {
     }
 
     /// Returns a text setting of the queue. The queue argument overrides the policy.
-    pub fn setting(&self, name: &str) -> Option<&str> {
+    pub(crate) fn setting(&self, name: &str) -> Option<&str> {
         self.arguments[format!("x-{name}")]
             .as_str()
             .or(self.policy[name].as_str())
@@ -88,20 +88,20 @@ impl Queue {
 
     /// Whether the queue drops a message after a few redeliveries. Stopping a shovel causes a
     /// redelivery.
-    pub fn has_low_delivery_limit(&self) -> bool {
+    pub(crate) fn has_low_delivery_limit(&self) -> bool {
         self.limit("delivery-limit").is_some_and(|limit| limit < 10)
     }
 
     /// Whether the queue's overflow behavior is `reject-publish`, which neither drops nor
     /// dead-letters messages.
-    pub fn rejects_overflow(&self) -> bool {
+    pub(crate) fn rejects_overflow(&self) -> bool {
         // Queue types differ in whether the argument or the policy takes precedence, so check both.
         let settings = [&self.arguments["x-overflow"], &self.policy["overflow"]];
         let mut given = settings.into_iter().filter_map(Value::as_str).peekable();
         given.peek().is_some() && given.all(|overflow| overflow == "reject-publish")
     }
 
-    pub fn bytes(&self) -> Option<u64> {
+    pub(crate) fn bytes(&self) -> Option<u64> {
         match self.messages? {
             0 => Some(0),
             count => Some(count.saturating_mul(self.message_size?)),

@@ -29,17 +29,17 @@ pub(super) struct MigrationState {
 }
 
 impl MigrationState {
-    pub fn id() -> DefinitionId {
+    pub(crate) fn id() -> DefinitionId {
         DefinitionId::Parameter(NAME.to_owned())
     }
 
-    pub async fn exists(target: &ManagementApi) -> Result<bool> {
+    pub(crate) async fn exists(target: &ManagementApi) -> Result<bool> {
         Ok(!target.find(&["global-parameters", NAME]).await?.is_null())
     }
 
     /// Reads the stored state. Returns an empty state if there is none, or it belongs to another
     /// migration.
-    pub async fn read(target: &ManagementApi, settings: &Migration) -> Result<Self> {
+    pub(crate) async fn read(target: &ManagementApi, settings: &Migration) -> Result<Self> {
         let request = hash(&json!([settings.management_url, settings.vhosts]).to_string());
         let stored = target.find(&["global-parameters", NAME]).await?;
         Ok(match serde_json::from_str::<Self>(text(&stored, "value")) {
@@ -51,13 +51,13 @@ impl MigrationState {
         })
     }
 
-    pub async fn write(&self, target: &ManagementApi) -> Result<()> {
+    pub(crate) async fn write(&self, target: &ManagementApi) -> Result<()> {
         target
             .declare(&Self::id(), &json!({"value": json!(self).to_string()}))
             .await
     }
 
-    pub fn is_finished(&self, settings: &Migration) -> bool {
+    pub(crate) fn is_finished(&self, settings: &Migration) -> bool {
         if !settings.move_messages {
             return self.has_definitions;
         }
@@ -65,7 +65,7 @@ impl MigrationState {
         skipped.is_some_and(|names| names.iter().all(|name| settings.skip_queues.contains(name)))
     }
 
-    pub fn finish(&mut self, settings: &Migration) {
+    pub(crate) fn finish(&mut self, settings: &Migration) {
         self.has_definitions = true;
         if settings.move_messages {
             self.drained_except = Some(settings.skip_queues.clone());

@@ -30,7 +30,7 @@ pub(super) fn listed(items: &[String]) -> String {
 }
 
 impl MigrationReport {
-    pub fn render(&self, result: &Result<String>) -> String {
+    pub(crate) fn render(&self, result: &Result<String>) -> String {
         let mut lines = vec![match result {
             Ok(summary) => format!("Done: {summary}"),
             Err(problem) => format!(

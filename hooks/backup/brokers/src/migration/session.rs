@@ -21,7 +21,7 @@ pub(super) struct MigrationSession<'a> {
 
 impl MigrationSession<'_> {
     /// The queues of the source and of the target, in the migrated virtual hosts.
-    pub async fn queues(&self) -> Result<(Queues, Queues)> {
+    pub(crate) async fn queues(&self) -> Result<(Queues, Queues)> {
         let settings = &self.values.migration;
         let mut source = queues::read(&self.source.cluster, settings).await?;
         queues::resolve_policies(&self.source.cluster, &mut source).await?;

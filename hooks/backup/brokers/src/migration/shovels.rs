@@ -181,7 +181,7 @@ pub(super) async fn destination(
 
 impl Shovels {
     /// Returns the last error, if a queue's shovel has failed too often to be retried.
-    pub fn failure(&self, key: &QueueKey) -> Option<&str> {
+    pub(crate) fn failure(&self, key: &QueueKey) -> Option<&str> {
         self.failures
             .get(key)
             .filter(|(count, _)| *count >= ATTEMPTS)
@@ -190,13 +190,13 @@ impl Shovels {
 
     /// Whether a queue may get a new shovel: it has none, it has attempts left, and its counts
     /// reflect the previous shovel's work.
-    pub fn may_start(&self, key: &QueueKey) -> bool {
+    pub(crate) fn may_start(&self, key: &QueueKey) -> bool {
         !self.active.contains_key(key)
             && self.failure(key).is_none()
             && self.ended.get(key).is_none_or(|end| end.elapsed() > SETTLE)
     }
 
-    pub async fn start(
+    pub(crate) async fn start(
         &mut self,
         session: &MigrationSession<'_>,
         key: &QueueKey,
@@ -234,7 +234,7 @@ impl Shovels {
             })
     }
 
-    pub async fn stop(&mut self, target: &ManagementApi, key: &QueueKey) -> Result<()> {
+    pub(crate) async fn stop(&mut self, target: &ManagementApi, key: &QueueKey) -> Result<()> {
         if let Some(shovel) = self.active.get(key) {
             target.delete(&shovel.id).await?;
             self.active.remove(key);
@@ -267,7 +267,7 @@ impl Shovels {
     }
 
     /// Forgets the shovels that have finished their batch, and deletes those that have failed.
-    pub async fn refresh(&mut self, session: &MigrationSession<'_>) -> Result<()> {
+    pub(crate) async fn refresh(&mut self, session: &MigrationSession<'_>) -> Result<()> {
         let statuses = session.target.list(&["shovels"]).await?;
         let declared = own(&session.target, "parameters", MIGRATION_PREFIX).await?;
         let mut ended = Vec::new();

@@ -78,7 +78,7 @@ fn amqp_url(settings: &Migration) -> String {
 }
 
 impl SourceCluster {
-    pub fn new(settings: &Migration, mounts: &SourceSecretMounts) -> Result<Self> {
+    pub(crate) fn new(settings: &Migration, mounts: &SourceSecretMounts) -> Result<Self> {
         let missing = |field: &str, secret: &str, key: &str| {
             Problem::new(
                 field,
@@ -153,14 +153,14 @@ impl SourceCluster {
         })
     }
 
-    pub fn has_tls(&self) -> bool {
+    pub(crate) fn has_tls(&self) -> bool {
         !self.tls_options.is_empty()
     }
 
     /// Returns the AMQP URI of a source virtual host, including the password. Before RabbitMQ
     /// 4.3.6, a shovel compares certificate names literally, so `names_wildcard` makes it expect
     /// the wildcard name that covers the host.
-    pub fn uri(&self, vhost: &str, names_wildcard: bool) -> String {
+    pub(crate) fn uri(&self, vhost: &str, names_wildcard: bool) -> String {
         let domain = self
             .amqp_url
             .split_once('.')
@@ -183,7 +183,7 @@ impl SourceCluster {
     }
 
     /// Removes the password from a server's message.
-    pub fn redact(&self, text: &str) -> String {
+    pub(crate) fn redact(&self, text: &str) -> String {
         let password = self.password.expose_secret();
         text.replace(&encode(password), "PASSWORD")
             .replace(password, "PASSWORD")

@@ -39,7 +39,7 @@ pub(super) struct Accounts {
 }
 
 impl Accounts {
-    pub fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.users.len() + self.acls.len()
     }
 }

@@ -43,7 +43,7 @@ pub(super) struct BrokerGroupMetadata {
 }
 
 impl MetadataSnapshot {
-    pub fn read(file: Value) -> Result<Self> {
+    pub(crate) fn read(file: Value) -> Result<Self> {
         if let Some(format) = file["format"].as_u64().filter(|format| *format > FORMAT) {
             let why = format!("the backup has the newer format {format}");
             return Err(Problem::new("restore", why, "restore with a newer chart"));
@@ -55,7 +55,7 @@ impl MetadataSnapshot {
             .ok_or_else(|| invalid("the file is not a RocketMQ metadata backup"))
     }
 
-    pub fn items(&self) -> usize {
+    pub(crate) fn items(&self) -> usize {
         let groups = self
             .broker_groups
             .iter()
@@ -68,7 +68,11 @@ impl MetadataSnapshot {
 
     /// Returns the requests that create the topics and consumer groups that `targets[index]` lacks.
     /// If the backup has a different number of broker groups, the shorter list wraps around.
-    pub fn missing(&self, targets: &[BrokerGroupMetadata], index: usize) -> Result<Vec<Request>> {
+    pub(crate) fn missing(
+        &self,
+        targets: &[BrokerGroupMetadata],
+        index: usize,
+    ) -> Result<Vec<Request>> {
         let target = &targets[index];
         let shorter = targets.len().min(self.broker_groups.len());
         let (mut groups, mut topics) = (BTreeMap::new(), BTreeMap::new());
@@ -116,7 +120,7 @@ impl MetadataSnapshot {
 
     /// Returns the name server values to restore. The entries of ordered topics contain broker
     /// names, so they are rebuilt if the target's broker names differ.
-    pub fn key_values_for(&self, targets: &[BrokerGroupMetadata]) -> KeyValues {
+    pub(crate) fn key_values_for(&self, targets: &[BrokerGroupMetadata]) -> KeyValues {
         let mut key_values = self.key_values.clone();
         let names = self.broker_groups.iter().map(|group| &group.name);
         if names.ne(targets.iter().map(|group| &group.name)) {

@@ -11,9 +11,9 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 /// Has characters that a URI must escape.
-pub const PASSWORD: &str = "p@ss/w:rd%41&?";
+pub(crate) const PASSWORD: &str = "p@ss/w:rd%41&?";
 
-pub fn until(what: &str, condition: impl Fn() -> bool) {
+pub(crate) fn until(what: &str, condition: impl Fn() -> bool) {
     let began = Instant::now();
     while !condition() {
         assert!(
@@ -24,7 +24,7 @@ pub fn until(what: &str, condition: impl Fn() -> bool) {
     }
 }
 
-pub fn wait<T>(request: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+pub(crate) fn wait<T>(request: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
     tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
@@ -33,7 +33,7 @@ pub fn wait<T>(request: impl Future<Output = Result<T, Error>>) -> Result<T, Err
 }
 
 /// Writes a CA, and a certificate that serves both `localhost` and its clients.
-pub fn issue_certificates(directory: &Path) {
+pub(crate) fn issue_certificates(directory: &Path) {
     let mut parameters = rcgen::CertificateParams::default();
     parameters.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
     parameters
@@ -55,7 +55,7 @@ pub fn issue_certificates(directory: &Path) {
     }
 }
 
-pub struct Server {
+pub(crate) struct Server {
     pub client: Client,
     pub address: String,
     pub amqp: u16,
@@ -67,7 +67,7 @@ pub struct Server {
 
 impl Server {
     /// Starts the server of the conda environment that a variable names.
-    pub fn start(variable: &str, user: &str, settings: &str) -> Self {
+    pub(crate) fn start(variable: &str, user: &str, settings: &str) -> Self {
         let (prefix, directory) = (
             env::var(variable).expect(variable),
             tempfile::tempdir().unwrap(),
@@ -140,7 +140,7 @@ impl Server {
     }
 
     /// Reads a path, or returns null.
-    pub fn get(&self, path: &[&str]) -> Value {
+    pub(crate) fn get(&self, path: &[&str]) -> Value {
         wait(
             self.client
                 .get(&self.address, path, &[("disable_stats", "true")]),
@@ -153,7 +153,7 @@ impl Server {
     }
 
     /// Imports definitions into a virtual host, which the administrator can then access.
-    pub fn define(&self, vhost: &str, mut file: Value) {
+    pub(crate) fn define(&self, vhost: &str, mut file: Value) {
         file["permissions"] = json!([{"user": self.get(&["whoami"])["name"], "configure": ".*", "write": ".*", "read": ".*"}]);
         for entry in file
             .as_object_mut()
@@ -169,7 +169,7 @@ impl Server {
         self.post(&["definitions"], &file);
     }
 
-    pub fn publish(
+    pub(crate) fn publish(
         &self,
         vhost: &str,
         exchange: &str,
@@ -186,7 +186,7 @@ impl Server {
     }
 
     /// Consumes all messages of a queue, and returns one field of each.
-    pub fn take(&self, vhost: &str, queue: &str, field: &str) -> Vec<String> {
+    pub(crate) fn take(&self, vhost: &str, queue: &str, field: &str) -> Vec<String> {
         let options = json!({"count": 1000, "ackmode": "ack_requeue_false", "encoding": "auto"});
         let messages = self.post(&["queues", vhost, queue, "get"], &options);
         messages

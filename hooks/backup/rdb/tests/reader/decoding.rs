@@ -10,7 +10,7 @@ use crate::{SERVERS, read, recording};
 const END: &[u8] = b"\xff\0\0\0\0\0\0\0\0";
 
 /// The records of every decodable value as text, sorted.
-pub fn words(source: &mut dyn Read) -> Result<BTreeMap<String, String>, Error> {
+pub(crate) fn words(source: &mut dyn Read) -> Result<BTreeMap<String, String>, Error> {
     let (mut reader, mut found) = (Reader::new(source)?, BTreeMap::new());
     while let Some(item) = reader.next_item()? {
         if !matches!(item, Item::Key(key) if DecodableType::of(key.kind).is_some()) {
@@ -35,7 +35,7 @@ pub fn words(source: &mut dyn Read) -> Result<BTreeMap<String, String>, Error> {
 }
 
 /// The keys that need a conversion and have one, as they would appear in a file of the target.
-pub fn converted(mut file: &[u8], target: RdbVersion) -> Result<Vec<u8>, Error> {
+pub(crate) fn converted(mut file: &[u8], target: RdbVersion) -> Result<Vec<u8>, Error> {
     let (mut reader, mut output) = (Reader::new(&mut file)?, Vec::new());
     while let Some(item) = reader.next_item()? {
         let Item::Key(key) = item else { continue };

@@ -32,24 +32,24 @@ pub(super) struct Command {
 
 impl Command {
     /// The word at `index`, truncated and in uppercase. Empty if it is not among the first `HEAD_WORDS` words.
-    pub fn word(&self, index: usize) -> &[u8] {
+    pub(crate) fn word(&self, index: usize) -> &[u8] {
         let start = index.checked_sub(1).and_then(|it| self.ends.get(it));
         self.ends
             .get(index)
             .map_or(&[], |(end, _)| &self.head[start.map_or(0, |it| it.0)..*end])
     }
 
-    pub fn name(&self) -> &[u8] {
+    pub(crate) fn name(&self) -> &[u8] {
         self.word(0)
     }
 
     /// Parses the word at `index` as a number.
-    pub fn number(&self, index: usize) -> Option<u64> {
+    pub(crate) fn number(&self, index: usize) -> Option<u64> {
         number(self.word(index))
     }
 
     /// The byte offset of the word at `index` in the encoded command. Known only up to index `HEAD_WORDS`.
-    pub fn start_of(&self, index: usize) -> Option<u64> {
+    pub(crate) fn start_of(&self, index: usize) -> Option<u64> {
         match index.checked_sub(1) {
             None => Some(self.header_length),
             Some(before) => self.ends.get(before).map(|(_, end)| *end),
@@ -57,16 +57,16 @@ impl Command {
     }
 
     /// The most recently parsed word, in its original case.
-    pub fn latest(&self) -> &[u8] {
+    pub(crate) fn latest(&self) -> &[u8] {
         &self.latest
     }
 
     /// The word before the latest one.
-    pub fn previous(&self) -> &[u8] {
+    pub(crate) fn previous(&self) -> &[u8] {
         &self.previous
     }
 
-    pub fn is_complete(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         self.parsed == self.words
     }
 
@@ -105,19 +105,19 @@ pub(super) struct Parser {
 
 impl Parser {
     /// A parser for a stream that has selected this database.
-    pub fn in_database(database: u64) -> Self {
+    pub(crate) fn in_database(database: u64) -> Self {
         let mut parser = Self::default();
         parser.command.database = database;
         parser
     }
 
     /// Whether the next byte starts a command.
-    pub fn is_between_commands(&self) -> bool {
+    pub(crate) fn is_between_commands(&self) -> bool {
         self.command.is_complete() && self.header.is_empty()
     }
 
     /// Consumes input up to the end of a word, and returns whether one ended.
-    pub fn advance(&mut self, input: &mut &[u8]) -> Result<bool, InvalidStream> {
+    pub(crate) fn advance(&mut self, input: &mut &[u8]) -> Result<bool, InvalidStream> {
         while let Some((&byte, rest)) = input.split_first() {
             if self.bytes_left == 0 {
                 *input = rest;

@@ -92,7 +92,7 @@ pub(super) struct DryRun<'a> {
 }
 
 impl<'a> DryRun<'a> {
-    pub fn new(control: &'a TaskHandle, target: &'a RestoreTarget, file: &'a str) -> Self {
+    pub(crate) fn new(control: &'a TaskHandle, target: &'a RestoreTarget, file: &'a str) -> Self {
         let mut names = (now()..i64::MAX).map(|number| format!("midships:dry-run:{number}"));
         let name = names.find(|name| matches!(target.place(name.as_bytes(), None), Some((0, _))));
         Self {
@@ -107,7 +107,7 @@ impl<'a> DryRun<'a> {
     }
 
     /// Queues a serialized value.
-    pub fn add(&mut self, format: RdbVersion, kind: u8, value: &[u8]) -> Result<()> {
+    pub(crate) fn add(&mut self, format: RdbVersion, kind: u8, value: &[u8]) -> Result<()> {
         let bytes = frame(self.target.footer(format), kind, value)
             .map_err(|error| damaged(self.file, error))?;
         put_command(
@@ -129,7 +129,7 @@ impl<'a> DryRun<'a> {
     }
 
     /// Checks the queued values.
-    pub fn finish(&mut self) -> Result<()> {
+    pub(crate) fn finish(&mut self) -> Result<()> {
         self.rejection()?.map_or(Ok(()), |error| {
             let why = format!("the target rejects a value: {error}");
             Err(Problem::new(
@@ -141,7 +141,7 @@ impl<'a> DryRun<'a> {
     }
 
     /// Sends the queued values, and returns the server's error if one is invalid.
-    pub fn rejection(&mut self) -> Result<Option<String>> {
+    pub(crate) fn rejection(&mut self) -> Result<Option<String>> {
         if self.queued == 0 {
             return Ok(None);
         }

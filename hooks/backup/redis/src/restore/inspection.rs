@@ -54,12 +54,12 @@ pub(super) struct InspectedFile {
 }
 
 impl InspectedFile {
-    pub fn has_expired(&self, key: &KeyAttributes) -> bool {
+    pub(crate) fn has_expired(&self, key: &KeyAttributes) -> bool {
         key.expiry.is_some_and(|expiry| expiry <= self.began)
     }
 
     /// Whether a small value is a hash whose fields have all expired.
-    pub fn has_no_fields_left(
+    pub(crate) fn has_no_fields_left(
         &self,
         reader: &Reader,
         key: &KeyAttributes,
@@ -98,7 +98,7 @@ struct CombinedFileFindings {
 }
 
 impl SourceInspection {
-    pub fn of(
+    pub(crate) fn of(
         control: &TaskHandle,
         source: &RestoreSource,
         target: &RestoreTarget,
@@ -202,7 +202,7 @@ impl SourceInspection {
     }
 
     /// Refuses patterns that select no live key, which usually means a wrong pattern or a wrong recovery time.
-    pub fn require_keys(&self, patterns: &[String]) -> Result<()> {
+    pub(crate) fn require_keys(&self, patterns: &[String]) -> Result<()> {
         let (why, remedy) = match (self.tally.live, self.tally.expired) {
             (0, 0) => (
                 format!("no key in the source matches {}", patterns.join(" or ")),

@@ -53,7 +53,7 @@ impl MemoryBudget {
     /// Computes the memory that the restore needs on each master. `merged` is `None` if the target
     /// will hold only the source's data. If the target keeps other data, it is the number of keys
     /// that the restore has already written.
-    pub fn of(
+    pub(crate) fn of(
         target: &RestoreTarget,
         inspection: &SourceInspection,
         merged: Option<u64>,
@@ -112,7 +112,7 @@ impl MemoryBudget {
     }
 
     /// Refuses a source that does not fit. A borderline case is attempted if the target is empty, because no data can be evicted.
-    pub fn require_room(
+    pub(crate) fn require_room(
         &self,
         control: &TaskHandle,
         target: &RestoreTarget,
@@ -148,7 +148,7 @@ impl MemoryBudget {
         Ok(())
     }
 
-    pub fn raises(&self) -> impl Iterator<Item = MaxmemoryOverride> {
+    pub(crate) fn raises(&self) -> impl Iterator<Item = MaxmemoryOverride> {
         self.rooms
             .iter()
             .map(|room| room.limit)
@@ -156,7 +156,7 @@ impl MemoryBudget {
     }
 
     /// Raises `maxmemory` where needed. Also resets a limit that an interrupted run raised and this run does not need.
-    pub fn raise(&self, control: &TaskHandle, target: &RestoreTarget) -> Result<()> {
+    pub(crate) fn raise(&self, control: &TaskHandle, target: &RestoreTarget) -> Result<()> {
         for (master, (room, shard)) in self.rooms.iter().zip(&target.shards).enumerate() {
             let MaxmemoryOverride { from, to } = room.limit;
             if to != shard.head.number("maxmemory") {
@@ -185,7 +185,7 @@ impl MemoryBudget {
     }
 
     /// Checks that the written keys fit under the original limits, unless the source held them under the same or a lower limit.
-    pub fn confirm(&self, control: &TaskHandle, target: &RestoreTarget) -> Result<()> {
+    pub(crate) fn confirm(&self, control: &TaskHandle, target: &RestoreTarget) -> Result<()> {
         for (master, room) in self.raised_rooms().filter(|(_, room)| !room.is_proven) {
             let (mut connection, from) = (target.connect(master)?, room.limit.from);
             let info = wait_for_memory(control, &mut connection, from - SLACK.min(from))?;
@@ -206,7 +206,7 @@ impl MemoryBudget {
     }
 
     /// Resets the limits of all masters, even if one fails. Returns the number of keys that they evict as a result.
-    pub fn reset(&self, control: &TaskHandle, target: &RestoreTarget) -> Result<u64> {
+    pub(crate) fn reset(&self, control: &TaskHandle, target: &RestoreTarget) -> Result<u64> {
         let reset = |(master, room): (usize, &MasterCapacity)| {
             room.limit
                 .reset(control, target.servers, &target.shards[master].head.address)

@@ -62,7 +62,7 @@ pub(super) struct LargeValueWriter<'p, 'a> {
 }
 
 impl<'p, 'a> LargeValueWriter<'p, 'a> {
-    pub fn new(
+    pub(crate) fn new(
         pipeline: &'p mut Pipeline<'a>,
         file: &'p InspectedFile,
         shape: DecodableType,
@@ -84,7 +84,7 @@ impl<'p, 'a> LargeValueWriter<'p, 'a> {
     }
 
     /// Writes the reader's current value.
-    pub fn write(
+    pub(crate) fn write(
         mut self,
         target: &RestoreTarget,
         reader: &mut Reader,

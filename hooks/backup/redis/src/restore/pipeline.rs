@@ -35,7 +35,11 @@ pub(super) struct Pipeline<'a> {
 }
 
 impl<'a> Pipeline<'a> {
-    pub fn open(control: &'a TaskHandle, target: &RestoreTarget, master: usize) -> Result<Self> {
+    pub(crate) fn open(
+        control: &'a TaskHandle,
+        target: &RestoreTarget,
+        master: usize,
+    ) -> Result<Self> {
         let mut connection = target.connect(master)?;
         Ok(Self {
             control,
@@ -56,7 +60,7 @@ impl<'a> Pipeline<'a> {
 
     /// Switches to a database, and waits for the reply. If a pipelined `SELECT` failed, the
     /// commands after it would write to the wrong database.
-    pub fn select(&mut self, database: u64) -> Result<()> {
+    pub(crate) fn select(&mut self, database: u64) -> Result<()> {
         if database != self.database {
             self.settle()?;
             self.connection.call(&["SELECT", &database.to_string()])?;
@@ -67,7 +71,7 @@ impl<'a> Pipeline<'a> {
 
     /// Sets a string without expiry or eviction metadata. Consecutive keys in one slot share an `MSET`, which is much cheaper for
     /// the server than `RESTORE`.
-    pub fn set(&mut self, slot: u16, name: &[u8], value: &[u8]) -> Result<()> {
+    pub(crate) fn set(&mut self, slot: u16, name: &[u8], value: &[u8]) -> Result<()> {
         if slot != self.slot
             || self.pair_count == MAX_PAIRS
             || self.pairs.len() > self.batch_size / 4
@@ -93,7 +97,7 @@ impl<'a> Pipeline<'a> {
     }
 
     /// Queues a `RESTORE` whose payload of `length` bytes is written by `payload`.
-    pub fn restore(
+    pub(crate) fn restore(
         &mut self,
         name: &[u8],
         key: &KeyAttributes,
@@ -132,14 +136,14 @@ impl<'a> Pipeline<'a> {
     }
 
     /// Queues any command whose reply is a status, a number or an ID.
-    pub fn command(&mut self, words: &[&[u8]]) -> Result<()> {
+    pub(crate) fn command(&mut self, words: &[&[u8]]) -> Result<()> {
         put_command(&mut self.batch, words);
         self.expect_reply();
         self.send_if_full()
     }
 
     /// Counts a command that was written through [`Write`].
-    pub fn expect_reply(&mut self) {
+    pub(crate) fn expect_reply(&mut self) {
         self.queued += 1;
     }
 
@@ -150,12 +154,12 @@ impl<'a> Pipeline<'a> {
         Ok(reply.map_err(|error| self.problem(&format!("{command} failed: {error}")))? == [b"1"])
     }
 
-    pub fn exists(&mut self, name: &[u8]) -> Result<bool> {
+    pub(crate) fn exists(&mut self, name: &[u8]) -> Result<bool> {
         self.on_key("EXISTS", name)
     }
 
     /// Deletes a key, and waits until its memory is free.
-    pub fn delete(&mut self, name: &[u8]) -> Result<()> {
+    pub(crate) fn delete(&mut self, name: &[u8]) -> Result<()> {
         if self.on_key("UNLINK", name)? {
             await_free(self.control, &mut self.connection)?;
         }
@@ -164,14 +168,14 @@ impl<'a> Pipeline<'a> {
 
     /// Renames a finished value to its real name, unless it has just expired. If an existing key must be kept, the value is
     /// deleted.
-    pub fn rename(&mut self, temporary: &[u8], name: &[u8]) -> Result<()> {
+    pub(crate) fn rename(&mut self, temporary: &[u8], name: &[u8]) -> Result<()> {
         let command = if self.replaces { "RENAME" } else { "RENAMENX" };
         self.move_key(command, temporary, name)?;
         self.command(&[b"UNLINK", temporary])
     }
 
     /// Renames a key with `command` after all earlier writes, if it exists.
-    pub fn move_key(&mut self, command: &str, from: &[u8], to: &[u8]) -> Result<()> {
+    pub(crate) fn move_key(&mut self, command: &str, from: &[u8], to: &[u8]) -> Result<()> {
         self.settle()?;
         match self.connection.try_call(&[command.as_bytes(), from, to])? {
             Err(error) if error != "ERR no such key" => {
@@ -181,16 +185,16 @@ impl<'a> Pipeline<'a> {
         }
     }
 
-    pub fn problem(&self, why: &str) -> Problem {
+    pub(crate) fn problem(&self, why: &str) -> Problem {
         self.connection.problem(why)
     }
 
     /// Wraps a problem for code that can only return I/O errors. [`Pipeline::cause`] recovers it.
-    pub fn fail(&mut self, problem: Problem) -> io::Error {
+    pub(crate) fn fail(&mut self, problem: Problem) -> io::Error {
         io::Error::other(self.failure.insert(problem).why.clone())
     }
 
-    pub fn cause(&mut self, otherwise: Problem) -> Problem {
+    pub(crate) fn cause(&mut self, otherwise: Problem) -> Problem {
         self.failure.take().unwrap_or(otherwise)
     }
 
@@ -224,7 +228,7 @@ impl<'a> Pipeline<'a> {
     }
 
     /// Waits until all writes are acknowledged.
-    pub fn settle(&mut self) -> Result<()> {
+    pub(crate) fn settle(&mut self) -> Result<()> {
         self.close_pairs()?;
         self.send()?;
         self.receive()?;

@@ -20,7 +20,7 @@ pub(crate) struct MemoryOverhead {
 }
 
 impl MemoryOverhead {
-    pub fn of((product, version): (&str, &str)) -> Self {
+    pub(crate) fn of((product, version): (&str, &str)) -> Self {
         let mut numbers = version
             .split('.')
             .map(|number| number.parse().unwrap_or(0_u32));
@@ -36,7 +36,7 @@ impl MemoryOverhead {
         }
     }
 
-    pub fn memory(self, name: &[u8], key: &KeyAttributes, value: &ValueSummary) -> u64 {
+    pub(crate) fn memory(self, name: &[u8], key: &KeyAttributes, value: &ValueSummary) -> u64 {
         let expiry = u64::from(key.expiry.is_some()) * self.entry.max(32);
         self.key
             + allocation(name.len() as u64)
@@ -58,7 +58,7 @@ pub(super) struct MasterKeyTotals {
 
 impl MasterKeyTotals {
     /// The number of keys that each database must have now.
-    pub fn expected(&self) -> BTreeMap<u64, u64> {
+    pub(crate) fn expected(&self) -> BTreeMap<u64, u64> {
         let (mut expected, horizon) = (BTreeMap::new(), now() + CLOCK_SKEW_MILLISECONDS);
         for (&(database, until), &count) in &self.counts {
             *expected.entry(database).or_default() += if until > horizon { count } else { 0 };
@@ -78,7 +78,7 @@ pub(super) struct RestoreTotals {
 }
 
 impl RestoreTotals {
-    pub fn new(masters: usize) -> Self {
+    pub(crate) fn new(masters: usize) -> Self {
         Self {
             began: now(),
             live: 0,
@@ -88,7 +88,13 @@ impl RestoreTotals {
     }
 
     /// Counts a key that has not expired.
-    pub fn add(&mut self, master: usize, key: &KeyAttributes, value: &ValueSummary, memory: u64) {
+    pub(crate) fn add(
+        &mut self,
+        master: usize,
+        key: &KeyAttributes,
+        value: &ValueSummary,
+        memory: u64,
+    ) {
         let until = match key.expiry.into_iter().chain(value.field_expiry).min() {
             // Round the TTL down to a power of two, which bounds the number of entries in `counts`.
             Some(expiry) => self.began + (1 << expiry.saturating_sub(self.began).max(1).ilog2()),
@@ -101,7 +107,7 @@ impl RestoreTotals {
     }
 
     /// Scales the estimates by the ratio of measured to estimated memory on the server that wrote the file.
-    pub fn calibrate(&mut self, measured: u64, estimated: u64) {
+    pub(crate) fn calibrate(&mut self, measured: u64, estimated: u64) {
         for share in &mut self.shares {
             let scaled =
                 u128::from(share.memory) * u128::from(measured) / u128::from(estimated.max(1));
@@ -109,7 +115,7 @@ impl RestoreTotals {
         }
     }
 
-    pub fn merge(&mut self, other: Self) {
+    pub(crate) fn merge(&mut self, other: Self) {
         self.live += other.live;
         self.expired += other.expired;
         for (share, other) in self.shares.iter_mut().zip(other.shares) {

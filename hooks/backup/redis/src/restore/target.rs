@@ -44,7 +44,7 @@ pub(super) struct RestoreTarget<'a> {
 }
 
 impl<'a> RestoreTarget<'a> {
-    pub fn observe(control: &'a TaskHandle, servers: &'a ServerEndpoints) -> Result<Self> {
+    pub(crate) fn observe(control: &'a TaskHandle, servers: &'a ServerEndpoints) -> Result<Self> {
         let shards = servers.shards(control)?;
         let (mut owners, mut version, mut max_payload) = (Vec::new(), u16::MAX, u64::MAX);
         let (mut max_string, mut is_configurable) = (u64::MAX, true);
@@ -91,19 +91,19 @@ impl<'a> RestoreTarget<'a> {
         })
     }
 
-    pub fn connect(&self, master: usize) -> Result<Connection> {
+    pub(crate) fn connect(&self, master: usize) -> Result<Connection> {
         let mut connection = self.servers.connect(&self.shards[master].head)?;
         gate::pass(&mut connection)?;
         Ok(connection)
     }
 
     /// Whether there were keys when the target was observed.
-    pub fn has_keys(&self) -> bool {
+    pub(crate) fn has_keys(&self) -> bool {
         self.shards.iter().any(|shard| shard.keys() > 0)
     }
 
     /// Whether there are keys or functions now.
-    pub fn has_data(&self) -> Result<bool> {
+    pub(crate) fn has_data(&self) -> Result<bool> {
         let mut found = false;
         self.each(&mut |_, connection| {
             found |= !key_counts(&connection.info()?).is_empty()
@@ -115,7 +115,7 @@ impl<'a> RestoreTarget<'a> {
 
     /// Whether the ACL of every master still keeps clients away from all keys until the restore
     /// finishes.
-    pub fn is_gated(&self) -> bool {
+    pub(crate) fn is_gated(&self) -> bool {
         self.shards.iter().all(|shard| {
             self.servers
                 .connect(&shard.head)
@@ -125,7 +125,7 @@ impl<'a> RestoreTarget<'a> {
     }
 
     /// The RDB version for the footer of a file's `RESTORE` payloads. Servers reject a version that they do not know.
-    pub fn footer(&self, file: RdbVersion) -> RdbVersion {
+    pub(crate) fn footer(&self, file: RdbVersion) -> RdbVersion {
         if self.format.reads(file) {
             file
         } else {
@@ -140,7 +140,7 @@ impl<'a> RestoreTarget<'a> {
             .try_for_each(|(master, shard)| visit(&shard.head, &mut self.connect(master)?))
     }
 
-    pub fn digest(&self) -> String {
+    pub(crate) fn digest(&self) -> String {
         digest(&self.shards)
     }
 
@@ -148,7 +148,7 @@ impl<'a> RestoreTarget<'a> {
     ///
     /// `None` means that the key is not restored: it matches no requested pattern, or it is outside the slots of its file's shard,
     /// where clients could not see it.
-    pub fn route(&self, name: &[u8], within: Option<&Slots>) -> Option<(usize, u16)> {
+    pub(crate) fn route(&self, name: &[u8], within: Option<&Slots>) -> Option<(usize, u16)> {
         if !self.patterns.is_empty() && !pattern::matches_any(&self.patterns, name) {
             return None;
         }
@@ -156,7 +156,7 @@ impl<'a> RestoreTarget<'a> {
     }
 
     /// Like [`RestoreTarget::route`], but ignores the key patterns.
-    pub fn place(&self, name: &[u8], within: Option<&Slots>) -> Option<(usize, u16)> {
+    pub(crate) fn place(&self, name: &[u8], within: Option<&Slots>) -> Option<(usize, u16)> {
         if self.owners.is_empty() && within.is_none() {
             return Some((0, 0));
         }
@@ -171,7 +171,7 @@ impl<'a> RestoreTarget<'a> {
     }
 
     /// Whether the target certainly lacks a module type. Servers list their modules but not their types, so `false` proves nothing.
-    pub fn lacks_module_type(&self, name: &str) -> bool {
+    pub(crate) fn lacks_module_type(&self, name: &str) -> bool {
         self.modules.iter().all(|module| match &module[..] {
             // Valkey 9.1 lists `lua` and Redis 8 lists `vectorset` as built-in modules, so the
             // types that these provide are known.
@@ -182,7 +182,7 @@ impl<'a> RestoreTarget<'a> {
     }
 
     /// Refuses a target that has keys.
-    pub fn require_empty(&self) -> Result<()> {
+    pub(crate) fn require_empty(&self) -> Result<()> {
         self.each(&mut |master, connection| {
             let keys: u64 = key_counts(&connection.info()?).values().sum();
             if keys > 0 && self.is_gated() {
@@ -204,7 +204,7 @@ impl<'a> RestoreTarget<'a> {
     }
 
     /// Refuses function libraries that one of `functions` would change.
-    pub fn require_same_libraries(&self, functions: &[Vec<u8>]) -> Result<()> {
+    pub(crate) fn require_same_libraries(&self, functions: &[Vec<u8>]) -> Result<()> {
         self.each(&mut |master, connection| {
             for code in fields(
                 connection,
@@ -227,7 +227,7 @@ impl<'a> RestoreTarget<'a> {
         })
     }
 
-    pub fn load_functions(&self, functions: &[Vec<u8>]) -> Result<()> {
+    pub(crate) fn load_functions(&self, functions: &[Vec<u8>]) -> Result<()> {
         self.each(&mut |_, connection| {
             for code in functions {
                 self.control.permit()?;
@@ -244,7 +244,7 @@ impl<'a> RestoreTarget<'a> {
     }
 
     /// Deletes all keys and functions, and waits until their memory is free.
-    pub fn flush(&self) -> Result<()> {
+    pub(crate) fn flush(&self) -> Result<()> {
         self.control.begin("deleting all keys of the target", 0);
         self.each(&mut |_, connection| {
             self.control.permit()?;
@@ -280,7 +280,7 @@ impl<'a> RestoreTarget<'a> {
     }
 
     /// Checks that the same masters hold at least the expected keys, and returns their total.
-    pub fn confirm(&self, tally: &RestoreTotals) -> Result<u64> {
+    pub(crate) fn confirm(&self, tally: &RestoreTotals) -> Result<u64> {
         let shards = self.servers.shards(self.control)?;
         if digest(&shards) != self.digest() {
             return Err(unavailable(
@@ -313,7 +313,7 @@ impl<'a> RestoreTarget<'a> {
     }
 
     /// Saves a snapshot on masters that have no AOF. Their next save point may be an hour away, and a restore is never repeated.
-    pub fn persist(&self) -> Result<()> {
+    pub(crate) fn persist(&self) -> Result<()> {
         self.each(&mut |master, connection| {
             let save_points = fields(connection, &["CONFIG", "GET", "save"], "save")?.concat();
             if master.number("aof_enabled") > 0 || save_points.is_empty() {

@@ -18,12 +18,12 @@ use midships_client_redis::{Client, InfoFields};
 use midships_engine::task::{TaskHandle, TaskOptions};
 use tempfile::TempDir;
 
-pub fn program() -> String {
+pub(crate) fn program() -> String {
     std::env::var("MIDSHIPS_REDIS_SERVER").unwrap_or_else(|_| "redis-server".to_owned())
 }
 
 /// The major version. Redis 5.0 lacks the write pause, and functions came with 7.0.
-pub fn major() -> u32 {
+pub(crate) fn major() -> u32 {
     major_of(&program())
 }
 
@@ -45,11 +45,11 @@ fn major_of(program: &str) -> u32 {
 static LOG: std::sync::Mutex<Vec<String>> = std::sync::Mutex::new(Vec::new());
 
 /// Whether the task of any test has logged this text.
-pub fn was_logged(text: &str) -> bool {
+pub(crate) fn was_logged(text: &str) -> bool {
     LOG.lock().unwrap().iter().any(|line| line.contains(text))
 }
 
-pub fn in_task<T: Send + Sync>(work: impl Fn(&TaskHandle) -> T + Sync) -> T {
+pub(crate) fn in_task<T: Send + Sync>(work: impl Fn(&TaskHandle) -> T + Sync) -> T {
     let result = OnceLock::new();
     let _ = TaskOptions {
         name: "test",
@@ -66,30 +66,30 @@ pub fn in_task<T: Send + Sync>(work: impl Fn(&TaskHandle) -> T + Sync) -> T {
     result.into_inner().unwrap()
 }
 
-pub fn until(mut holds: impl FnMut() -> bool) {
+pub(crate) fn until(mut holds: impl FnMut() -> bool) {
     let failures = (0..3_000)
         .take_while(|_| !holds())
         .inspect(|_| std::thread::sleep(Duration::from_millis(20)));
     assert!(failures.count() < 3_000, "timed out");
 }
 
-pub struct Server {
+pub(crate) struct Server {
     process: Child,
     pub port: u16,
     pub directory: TempDir,
 }
 
 impl Server {
-    pub fn start(settings: &str) -> Self {
+    pub(crate) fn start(settings: &str) -> Self {
         Self::load(settings, None).unwrap()
     }
 
     /// `None` if the server refuses the file.
-    pub fn load(settings: &str, file: Option<&Path>) -> Option<Self> {
+    pub(crate) fn load(settings: &str, file: Option<&Path>) -> Option<Self> {
         Self::of(&program(), settings, file)
     }
 
-    pub fn of(program: &str, settings: &str, file: Option<&Path>) -> Option<Self> {
+    pub(crate) fn of(program: &str, settings: &str, file: Option<&Path>) -> Option<Self> {
         let directory = tempfile::tempdir().unwrap();
         if let Some(file) = file {
             std::fs::copy(file, directory.path().join("dump.rdb")).unwrap();
@@ -143,7 +143,7 @@ impl Server {
     }
 
     /// Kills the server, and starts it from its files.
-    pub fn crash(&mut self) {
+    pub(crate) fn crash(&mut self) {
         self.process.kill().unwrap();
         self.process.wait().unwrap();
         let mut command = Command::new(program());
@@ -156,16 +156,16 @@ impl Server {
         until(|| self.connect().and_then(|mut it| it.call(&["PING"])).is_ok());
     }
 
-    pub fn address(&self) -> String {
+    pub(crate) fn address(&self) -> String {
         format!("127.0.0.1:{}", self.port)
     }
 
-    pub fn connect(&self) -> Result<Connection> {
+    pub(crate) fn connect(&self) -> Result<Connection> {
         Connection::open(&Client::default(), &self.address())
     }
 
     /// Runs one command per line, and returns the last reply or error.
-    pub fn run(&self, commands: &str) -> String {
+    pub(crate) fn run(&self, commands: &str) -> String {
         let (mut connection, mut last) = (self.connect().unwrap(), String::new());
         for line in commands.lines() {
             let reply = connection
@@ -179,7 +179,7 @@ impl Server {
         last
     }
 
-    pub fn lua(&self, script: &str) {
+    pub(crate) fn lua(&self, script: &str) {
         self.connect()
             .unwrap()
             .call(&["EVAL", script, "0"])
@@ -187,12 +187,12 @@ impl Server {
     }
 
     /// A field of `INFO`.
-    pub fn number(&self, field: &str) -> u64 {
+    pub(crate) fn number(&self, field: &str) -> u64 {
         InfoFields::of(&self.run("INFO")).value(field).unwrap()
     }
 
     /// The server's own digest of all keys, and its function libraries.
-    pub fn state(&self) -> (String, Vec<String>) {
+    pub(crate) fn state(&self) -> (String, Vec<String>) {
         let digest = self.run("DEBUG DIGEST");
         assert_eq!(digest.len(), 40, "{digest}");
         let mut functions: Vec<_> = self
@@ -212,7 +212,7 @@ impl Drop for Server {
     }
 }
 
-pub fn cluster(shards: usize) -> Vec<Server> {
+pub(crate) fn cluster(shards: usize) -> Vec<Server> {
     let nodes: Vec<_> = (0..shards)
         .map(|_| Server::start("cluster-enabled yes"))
         .collect();
@@ -234,7 +234,7 @@ pub fn cluster(shards: usize) -> Vec<Server> {
     nodes
 }
 
-pub fn servers(list: &[&Server]) -> ServerEndpoints {
+pub(crate) fn servers(list: &[&Server]) -> ServerEndpoints {
     ServerEndpoints {
         client: Client::default(),
         addresses: list.iter().map(|it| it.address()).collect(),
@@ -243,7 +243,7 @@ pub fn servers(list: &[&Server]) -> ServerEndpoints {
 }
 
 /// Stores the backup in the first server's directory.
-pub fn back_up(list: &[&Server], pause: Duration) -> Result<RestoreSource> {
+pub(crate) fn back_up(list: &[&Server], pause: Duration) -> Result<RestoreSource> {
     let store = Store::directory(list[0].directory.path())?.child("backups");
     let to = BackupDestination {
         store,
@@ -255,7 +255,7 @@ pub fn back_up(list: &[&Server], pause: Duration) -> Result<RestoreSource> {
     RestoreSource::backup(&to.store, &manifest.id, DecryptionKeys::default())
 }
 
-pub fn plain(path: &Path) -> RestoreSource {
+pub(crate) fn plain(path: &Path) -> RestoreSource {
     let name = path.file_name().unwrap().to_string_lossy().into_owned();
     RestoreSource::files(
         &Store::directory(path.parent().unwrap()).unwrap(),
@@ -265,7 +265,7 @@ pub fn plain(path: &Path) -> RestoreSource {
     .unwrap()
 }
 
-pub fn restore(
+pub(crate) fn restore(
     source: &RestoreSource,
     target: &Server,
     overwrite: OverwritePolicy,
@@ -273,7 +273,7 @@ pub fn restore(
     restore_with(source, target, overwrite, |_| ())
 }
 
-pub fn restore_with<'a>(
+pub(crate) fn restore_with<'a>(
     source: &RestoreSource,
     target: &Server,
     overwrite: OverwritePolicy,

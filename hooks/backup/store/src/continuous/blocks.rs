@@ -22,7 +22,7 @@ pub(super) struct BlockReader<'a, R> {
 
 impl<'a, R: Read> BlockReader<'a, R> {
     /// Reads the first block at once, because a decoder would report a failed download of it as a damaged file.
-    pub fn open(stored: R, accept: &'a mut dyn FnMut(u64) -> bool) -> io::Result<Self> {
+    pub(crate) fn open(stored: R, accept: &'a mut dyn FnMut(u64) -> bool) -> io::Result<Self> {
         let mut reader = Self {
             stored,
             accept,

@@ -54,7 +54,7 @@ impl LogChain {
     ///
     /// # Errors
     /// When the store fails.
-    pub fn delete_bases_after(&self, time: i64) -> Result<()> {
+    pub(crate) fn delete_bases_after(&self, time: i64) -> Result<()> {
         self.delete_bases(|id| {
             self.bases
                 .iter()

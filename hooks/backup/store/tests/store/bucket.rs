@@ -9,7 +9,7 @@ use midships_backup::credentials::Credentials;
 use midships_backup::store::Store;
 
 #[derive(Default)]
-pub struct Bucket {
+pub(crate) struct Bucket {
     pub objects: BTreeMap<String, Vec<u8>>,
     /// The method of each request.
     pub requests: Vec<String>,
@@ -25,7 +25,7 @@ pub struct Bucket {
 
 impl Bucket {
     /// Returns the bucket, and the directory of a release in it.
-    pub fn start(is_locked: bool) -> (Arc<Mutex<Self>>, Store) {
+    pub(crate) fn start(is_locked: bool) -> (Arc<Mutex<Self>>, Store) {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let endpoint = format!("http://{}", listener.local_addr().unwrap());
         let bucket = Arc::new(Mutex::new(Self {
@@ -44,7 +44,7 @@ impl Bucket {
         (bucket, store.child("release"))
     }
 
-    pub fn count(&self, method: &str) -> usize {
+    pub(crate) fn count(&self, method: &str) -> usize {
         self.requests.iter().filter(|it| *it == method).count()
     }
 

@@ -49,7 +49,7 @@ fn mock(responses: &'static [(u16, &str)]) -> (String, JoinHandle<Vec<String>>) 
     )
 }
 
-pub fn store(endpoint: String, credentials: Credentials, proxy: Option<String>) -> Store {
+pub(crate) fn store(endpoint: String, credentials: Credentials, proxy: Option<String>) -> Store {
     let (name, region) = ("backups".to_owned(), "test".to_owned());
     Store::s3(&Bucket {
         name,

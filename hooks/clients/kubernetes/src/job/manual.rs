@@ -26,21 +26,6 @@ pub enum JobPodState {
 }
 
 impl Client {
-    /// Starts a Job from a CronJob's template, without retries and with the container arguments
-    /// changed by `edit`. If `counts` is true, the Job's success updates the CronJob's
-    /// `lastSuccessfulTime`. Returns the Job's name, or `None` if the CronJob does not exist.
-    ///
-    /// # Errors
-    /// When a request fails.
-    pub async fn start_job(
-        &self,
-        cron_job: &str,
-        counts: bool,
-        edit: impl FnOnce(&mut Vec<String>),
-    ) -> Result<Option<String>> {
-        self.start_job_with(cron_job, counts, None, edit).await
-    }
-
     /// Like [`Client::start_job`], with an environment variable that is set to `1`. Unlike an argument, an older image ignores it.
     ///
     /// # Errors

@@ -86,7 +86,7 @@ fn write(
     Ok((format!("the data of {}: {summary}", point.time()), ledgers))
 }
 
-pub fn download(
+pub(crate) fn download(
     control: &TaskHandle,
     (store, identities): (Store, DecryptionKeys),
     moment: &RecoveryTarget,
@@ -154,7 +154,7 @@ fn batches(sizes: &[u64], room: u64) -> Result<Vec<Range<usize>>, Problem> {
 
 /// Restores the latest recoverable point of the continuous backup into `scratch`, and checks it
 /// with temporary brokers. `program` starts a broker with `-c FILE`.
-pub fn run(
+pub(crate) fn run(
     control: &TaskHandle,
     (store, identities): (Store, DecryptionKeys),
     scratch: &Path,

@@ -27,12 +27,12 @@ const BUFFER: usize = 24 << 20;
 /// The maximum number of deleted topics that are logged for a group.
 const MAX_NAMED: usize = 20;
 
-pub fn runtime() -> Result<Runtime, Problem> {
+pub(crate) fn runtime() -> Result<Runtime, Problem> {
     connection::runtime().map_err(|why| Problem::new("restore", why, "retry"))
 }
 
 /// The latest time, in Unix microseconds, to which a restore target such as `latest` can resolve.
-pub fn latest_time(moment: &RecoveryTarget) -> i64 {
+pub(crate) fn latest_time(moment: &RecoveryTarget) -> i64 {
     match moment {
         RecoveryTarget::At(time) => time.as_microsecond(),
         RecoveryTarget::Latest => i64::MAX,
@@ -40,7 +40,7 @@ pub fn latest_time(moment: &RecoveryTarget) -> i64 {
     }
 }
 
-pub fn resolve(
+pub(crate) fn resolve(
     control: &TaskHandle,
     recording: &ContinuousBackup,
     moment: &RecoveryTarget,
@@ -59,12 +59,12 @@ pub fn resolve(
 
 /// The disk space in bytes that a group's store needs. The queues and the index add about a tenth
 /// to the commit log.
-pub fn room_for(group: &BrokerGroupRestorePlan) -> u64 {
+pub(crate) fn room_for(group: &BrokerGroupRestorePlan) -> u64 {
     (group.log.end - group.log.start) / 10 * 11
 }
 
 /// The destinations of one group's store. A group without destinations is only verified.
-pub struct BrokerGroupDestination<'a> {
+pub(crate) struct BrokerGroupDestination<'a> {
     pub places: Vec<StoreLocation<'a>>,
     /// The metadata tables that the group has before the restore.
     pub tables: BrokerStateTables,
@@ -81,7 +81,7 @@ struct LogBuffer {
 }
 
 /// Writes the broker stores of a restore plan to the staging directories of their targets.
-pub struct StoreWriter<'a> {
+pub(crate) struct StoreWriter<'a> {
     pub control: &'a TaskHandle,
     pub runtime: &'a Runtime,
     pub plan: &'a MessageRestorePlan<'a>,
@@ -92,7 +92,7 @@ pub struct StoreWriter<'a> {
 impl StoreWriter<'_> {
     /// The staging directory on each volume. Its name is a hash of its content, so a retry resumes
     /// in it.
-    pub fn stage(&self) -> String {
+    pub(crate) fn stage(&self) -> String {
         let logs: Vec<_> = self.plan.groups.iter().map(|group| &group.log).collect();
         format!(
             "restore/{}",
@@ -102,7 +102,7 @@ impl StoreWriter<'_> {
 
     /// Stages all stores. Returns a summary and, for each group, the counts of restored, deleted
     /// and expired messages.
-    pub fn run(&self) -> Result<(String, Vec<MessageCounts>), Problem> {
+    pub(crate) fn run(&self) -> Result<(String, Vec<MessageCounts>), Problem> {
         let (groups, stage) = (&self.plan.groups, self.stage());
         let pending: Result<Vec<_>, _> = (0..groups.len())
             .map(|number| self.runtime.block_on(self.open(number)))
@@ -179,7 +179,7 @@ impl StoreWriter<'_> {
 
     /// Allows the brokers of a group to discard their current store, whose commit log ends at
     /// `end`. That store holds only the messages of `helm test`.
-    pub fn allow_replacing(&self, number: usize, end: u64) -> Result<(), Problem> {
+    pub(crate) fn allow_replacing(&self, number: usize, end: u64) -> Result<(), Problem> {
         // The file holds the end offset of the store to discard. If the restored log ends
         // elsewhere, the offset is written twice. A broker uses the second number to recognize a
         // peer that has not loaded its restored store yet.

@@ -1,6 +1,6 @@
 //! The commands for the continuous backup of RocketMQ.
 
-pub mod drill;
+pub(crate) mod drill;
 mod fill;
-pub mod restore;
-pub mod site;
+pub(crate) mod restore;
+pub(crate) mod site;

@@ -89,7 +89,7 @@ struct RestoreJob<'a> {
     recording: ContinuousBackup,
 }
 
-pub fn run(
+pub(crate) fn run(
     arguments: &RestoreArguments,
     settings: &ReleaseSettings,
     moment: &RecoveryTarget,

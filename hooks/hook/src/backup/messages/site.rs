@@ -19,7 +19,7 @@ use crate::output::log;
 const REFRESH: Duration = Duration::from_secs(3);
 
 /// The brokers of a release.
-pub struct ReleaseBrokers<'a> {
+pub(crate) struct ReleaseBrokers<'a> {
     file: Arc<Mutex<ClusterValues>>,
     /// Why the last read of the applied values has failed, if it has.
     failure: Arc<Mutex<Option<Problem>>>,
@@ -29,7 +29,10 @@ pub struct ReleaseBrokers<'a> {
 impl<'a> ReleaseBrokers<'a> {
     /// Polls the applied values through the Kubernetes API. The kubelet might update the mounted
     /// copy only after a new broker group has accepted messages.
-    pub fn follow(settings: &ReleaseSettings, access: &'a SecretMounts) -> Result<Self, Problem> {
+    pub(crate) fn follow(
+        settings: &ReleaseSettings,
+        access: &'a SecretMounts,
+    ) -> Result<Self, Problem> {
         let file = Arc::new(Mutex::new(
             ClusterValues::read(&settings.file).map_err(mismatch)?,
         ));
@@ -94,7 +97,7 @@ impl BrokerDiscovery for ReleaseBrokers<'_> {
 }
 
 /// The addresses of each group of brokers that have neither ACLs nor TLS.
-pub struct PlaintextBrokers(pub Vec<Vec<String>>);
+pub(crate) struct PlaintextBrokers(pub Vec<Vec<String>>);
 
 impl BrokerDiscovery for PlaintextBrokers {
     fn brokers(&self) -> Result<BrokerEndpoints, Problem> {

@@ -22,7 +22,7 @@ use crate::output::log;
 
 /// The options of `report`, which select the release and the output file.
 #[derive(Args, Debug)]
-pub struct ReportArguments {
+pub(crate) struct ReportArguments {
     #[command(flatten)]
     named: ReleaseArguments,
     /// The .tar.gz file to create [default: FULLNAME-report-TIME.tar.gz]
@@ -31,7 +31,7 @@ pub struct ReportArguments {
 }
 
 /// Writes the archive. Parts that cannot be read are listed in it, and do not change the exit code.
-pub fn report(arguments: &ReportArguments) -> Exit {
+pub(crate) fn report(arguments: &ReportArguments) -> Exit {
     let ReleaseArguments { release, namespace } = &arguments.named;
     with_release(namespace.as_deref(), release, async |api, place| {
         let time = Timestamp::now().strftime("%Y%m%dT%H%M%SZ");

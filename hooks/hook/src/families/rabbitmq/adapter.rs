@@ -28,7 +28,7 @@ type SlowRequest<T> = BackgroundRequest<Result<T, RequestFailure>>;
 
 /// The engine adapter for a RabbitMQ release.
 #[derive(Debug)]
-pub struct RabbitmqAdapter {
+pub(crate) struct RabbitmqAdapter {
     nodes: Arc<NodeClient>,
     slow_reads: RefCell<BTreeMap<(u32, PodQuery), SlowRequest<Answer>>>,
     slow_write: RefCell<Option<SlowRequest<()>>>,
@@ -46,7 +46,7 @@ fn about(nodes: &NodeClient, ordinal: u32, why: String) -> RequestFailure {
 }
 
 impl RabbitmqAdapter {
-    pub fn new(nodes: NodeClient) -> Self {
+    pub(crate) fn new(nodes: NodeClient) -> Self {
         Self {
             nodes: Arc::new(nodes),
             slow_reads: RefCell::default(),

@@ -52,7 +52,7 @@ const MEMBER_TIMEOUT: Duration = Duration::from_secs(4);
 type ErrorResponse = (StatusCode, String);
 
 /// Runs until the pod terminates.
-pub fn run() -> Exit {
+pub(crate) fn run() -> Exit {
     let node = std::env::var("RABBITMQ_NODENAME").unwrap_or_default();
     let Some((names, ordinal)) = NodeNames::parse(&node) else {
         log::complain("RABBITMQ_NODENAME must have the form rabbit@STATEFULSET-ORDINAL.DOMAIN");

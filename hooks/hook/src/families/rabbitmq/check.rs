@@ -16,7 +16,7 @@ use crate::output::exit::Exit;
 use crate::output::log;
 
 /// Runs the check.
-pub fn run(arguments: &JobInput) -> Exit {
+pub(crate) fn run(arguments: &JobInput) -> Exit {
     let failure = check(arguments).err().map(|error| error.to_string());
     let expiry = expiry::problem(arguments.access.tls.as_deref(), jiff::Timestamp::now());
     let mut exit = Exit::Done;

@@ -47,7 +47,7 @@ async fn count_at(nodes: &NodeClient, ordinal: u32) -> Option<DataCount> {
 }
 
 /// Counts the durable queues on the first node that responds.
-pub async fn counts(nodes: &NodeClient, replicas: u32) -> Vec<DataCount> {
+pub(crate) async fn counts(nodes: &NodeClient, replicas: u32) -> Vec<DataCount> {
     for ordinal in 0..replicas {
         if let Some(count) = count_at(nodes, ordinal).await {
             return vec![count];

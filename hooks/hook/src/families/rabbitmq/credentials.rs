@@ -16,29 +16,29 @@ use secrecy::{ExposeSecret, SecretString};
 use crate::input::arguments::SecretMounts;
 
 /// Where the chart mounts one file per credential.
-pub const DIRECTORY: &str = "/etc/midships-credentials";
+pub(crate) const DIRECTORY: &str = "/etc/midships-credentials";
 /// Where the pre-install Job mounts whole Secrets, to distinguish a missing key from a missing Secret.
 const WHOLE_SECRETS: &str = "/etc/midships-secrets";
-pub const HOOK_PASSWORD: &str = "hook-password";
-pub const ADMIN_PASSWORD: &str = "password";
-pub const COOKIE: &str = "cookie";
+pub(crate) const HOOK_PASSWORD: &str = "hook-password";
+pub(crate) const ADMIN_PASSWORD: &str = "password";
+pub(crate) const COOKIE: &str = "cookie";
 const DEFINITIONS: &str = "definitions";
 
 /// The names of the parts of a RabbitMQ definition that come from a Secret, such as a shovel's two
 /// URIs. `WHOLE` is for a user or a file, which has only one such part.
-pub const WHOLE: &str = "";
-pub const URI: &str = "uri";
-pub const SOURCE_URI: &str = "src-uri";
-pub const DESTINATION_URI: &str = "dest-uri";
+pub(crate) const WHOLE: &str = "";
+pub(crate) const URI: &str = "uri";
+pub(crate) const SOURCE_URI: &str = "src-uri";
+pub(crate) const DESTINATION_URI: &str = "dest-uri";
 
-pub fn directory(access: &SecretMounts) -> &Path {
+pub(crate) fn directory(access: &SecretMounts) -> &Path {
     access
         .credentials
         .as_deref()
         .unwrap_or(Path::new(DIRECTORY))
 }
 
-pub fn read(directory: &Path, file: &str) -> io::Result<SecretString> {
+pub(crate) fn read(directory: &Path, file: &str) -> io::Result<SecretString> {
     let path = directory.join(file);
     let text = fs::read_to_string(&path)
         .map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", path.display())))?;
@@ -47,7 +47,7 @@ pub fn read(directory: &Path, file: &str) -> io::Result<SecretString> {
 
 /// Hashes an Erlang cookie without its trailing whitespace, which Erlang ignores in the cookie
 /// file.
-pub fn cookie_digest(cookie: &SecretString) -> String {
+pub(crate) fn cookie_digest(cookie: &SecretString) -> String {
     hash(cookie.expose_secret().trim_end())
 }
 
@@ -228,7 +228,7 @@ impl MountedKey {
 }
 
 /// Validates the Secrets that exist before a first install. A parent chart may still create the others.
-pub fn check_new(file: &Desired, directory: &Path) -> Result<(), Problem> {
+pub(crate) fn check_new(file: &Desired, directory: &Path) -> Result<(), Problem> {
     let exists = |source: &MountedKey| {
         let whole = Path::new(WHOLE_SECRETS).join(&source.file);
         source.is_mounted(directory)
@@ -242,7 +242,7 @@ pub fn check_new(file: &Desired, directory: &Path) -> Result<(), Problem> {
 
 /// Describes the first Secret or ConfigMap key that the values name and the kubelet has not
 /// mounted.
-pub fn unmounted(file: &Desired, directory: &Path) -> Option<String> {
+pub(crate) fn unmounted(file: &Desired, directory: &Path) -> Option<String> {
     let source = MountedKey::all(file)
         .into_iter()
         .find(|source| !source.is_mounted(directory))?;
@@ -254,7 +254,7 @@ pub fn unmounted(file: &Desired, directory: &Path) -> Option<String> {
 
 /// The validated credentials of a release.
 #[derive(Debug, Default)]
-pub struct Credentials {
+pub(crate) struct Credentials {
     pub hook_password: SecretString,
     pub cookie_digest: String,
     pub administrator: String,
@@ -265,7 +265,7 @@ pub struct Credentials {
 impl Credentials {
     /// Reads and validates the mounted credentials. With `is_early`, the objects that are needed
     /// only after the apply may be missing.
-    pub fn read(file: &Desired, directory: &Path, is_early: bool) -> Result<Self, Problem> {
+    pub(crate) fn read(file: &Desired, directory: &Path, is_early: bool) -> Result<Self, Problem> {
         let users = file.values.topology.users.iter();
         let mut credentials = Self {
             administrator: file.values.authentication.username.clone(),
@@ -288,7 +288,7 @@ impl Credentials {
     }
 
     /// The secret part of a declared definition.
-    pub fn get(&self, id: &DefinitionId, part: &'static str) -> Option<&SecretString> {
+    pub(crate) fn get(&self, id: &DefinitionId, part: &'static str) -> Option<&SecretString> {
         self.declared.get(&(id.clone(), part))
     }
 }

@@ -35,7 +35,10 @@ fn uris(credentials: &Credentials, id: &DefinitionId) -> Vec<(&'static str, Valu
 }
 
 /// Replaces password hashes, URIs and digests with whether they match their Secrets.
-pub fn without_secrets(credentials: &Credentials, mut definitions: Definitions) -> Definitions {
+pub(crate) fn without_secrets(
+    credentials: &Credentials,
+    mut definitions: Definitions,
+) -> Definitions {
     for (id, fields) in &mut definitions {
         match (id, credentials.get(id, WHOLE)) {
             (DefinitionId::User(_), password) => {
@@ -64,7 +67,7 @@ pub fn without_secrets(credentials: &Credentials, mut definitions: Definitions) 
 }
 
 /// Creates or updates a definition.
-pub async fn declare(
+pub(crate) async fn declare(
     client: &Client,
     credentials: &Credentials,
     address: &str,

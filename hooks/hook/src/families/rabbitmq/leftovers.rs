@@ -5,7 +5,7 @@ use midships_model::change::FieldChange;
 
 use crate::families::leftovers::{RollbackLeftovers, entries, name};
 
-pub fn of(changes: &[FieldChange]) -> RollbackLeftovers {
+pub(crate) fn of(changes: &[FieldChange]) -> RollbackLeftovers {
     let mut found = RollbackLeftovers::default();
     for (path, kind) in [
         (

@@ -26,7 +26,7 @@ fn lines(queues: &[DefinitionId]) -> Vec<String> {
 }
 
 /// Names the queues in the log, in Events and for `status`.
-pub async fn record(
+pub(crate) async fn record(
     client: &Client,
     full_name: &str,
     pod: &str,

@@ -19,7 +19,7 @@ use super::sole_data::{SingleCopyData, describe};
 use crate::engine::members::{ReplicaGroupClient, declined};
 
 /// The nodes of a RabbitMQ release.
-pub struct RabbitmqMembers {
+pub(crate) struct RabbitmqMembers {
     nodes: NodeClient,
     replicas: u32,
     plugins: Vec<String>,
@@ -82,7 +82,7 @@ async fn read(
 }
 
 impl RabbitmqMembers {
-    pub fn new(nodes: NodeClient, values: &Values) -> Self {
+    pub(crate) fn new(nodes: NodeClient, values: &Values) -> Self {
         Self {
             nodes,
             replicas: values.replicas,

@@ -35,7 +35,7 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The subcommands that change the messages or close the connections of a release.
 #[derive(Debug, Subcommand)]
-pub enum WriteCommand {
+pub(crate) enum WriteCommand {
     /// Close a client connection. Its unacknowledged messages are requeued.
     CloseConnection {
         #[command(flatten)]
@@ -65,7 +65,7 @@ pub enum WriteCommand {
 
 /// The options that all subcommands of [`WriteCommand`] share.
 #[derive(Args, Debug)]
-pub struct WriteOptions {
+pub(crate) struct WriteOptions {
     /// Helm release name
     #[arg(value_name = "RELEASE")]
     release: String,
@@ -81,7 +81,7 @@ pub struct WriteOptions {
 
 /// The queue that has the messages.
 #[derive(Args, Debug)]
-pub struct QueueArguments {
+pub(crate) struct QueueArguments {
     /// The virtual host
     #[arg(long, value_name = "NAME", default_value = "/")]
     vhost: String,
@@ -92,7 +92,7 @@ pub struct QueueArguments {
 
 impl WriteCommand {
     /// Previews the change, and applies it once it is approved.
-    pub fn run(&self) -> Exit {
+    pub(crate) fn run(&self) -> Exit {
         let (Self::CloseConnection { options, .. }
         | Self::Purge { options, .. }
         | Self::Redrive { options, .. }) = self;
@@ -182,7 +182,7 @@ fn preview(plan: &DeadLetterRedrive) -> Preview {
 }
 
 /// Moves the messages of a dead-letter queue to another queue, while holding the release's lease.
-pub fn redrive_in_job(source: &JobInput, request: &str) -> Result<(), Failure> {
+pub(crate) fn redrive_in_job(source: &JobInput, request: &str) -> Result<(), Failure> {
     let plan: DeadLetterRedrive = serde_json::from_str(request).map_err(mismatch)?;
     let settings = ReleaseSettings::read(&source.desired)?;
     let file = settings.file.typed::<Values>()?;
@@ -195,7 +195,7 @@ pub fn redrive_in_job(source: &JobInput, request: &str) -> Result<(), Failure> {
 
 /// Cleans up after an abandoned move of dead letters. Before an upgrade, the cluster may be down,
 /// so a failure there is not reported.
-pub fn clean_up(file: &Desired, access: &SecretMounts, phase: Phase) {
+pub(crate) fn clean_up(file: &Desired, access: &SecretMounts, phase: Phase) {
     match backup::release(file, access, CLEANUP_TIMEOUT)
         .and_then(|release| redrive::clean_up(&release))
     {

@@ -28,7 +28,7 @@ const TASK: TaskOptions = TaskOptions {
     log: note,
 };
 
-pub fn run(arguments: &JobInput) -> Exit {
+pub(crate) fn run(arguments: &JobInput) -> Exit {
     migrate(arguments).map_or_else(
         |failure| failure.conclude(Clock::start(), None),
         |()| Exit::Done,
@@ -67,7 +67,7 @@ fn migrate(arguments: &JobInput) -> Result<(), Failure> {
 }
 
 /// Removes what a disabled migration left. It also runs before the upgrade, which may remove the shovel plugin.
-pub fn clean_up(file: &Desired, access: &SecretMounts, phase: Phase) -> Result<(), Failure> {
+pub(crate) fn clean_up(file: &Desired, access: &SecretMounts, phase: Phase) -> Result<(), Failure> {
     if file.values.migration.enabled {
         return Ok(());
     }

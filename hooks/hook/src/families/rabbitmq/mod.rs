@@ -31,7 +31,7 @@ use crate::input::arguments::JobInput;
 use crate::output::exit::Exit;
 
 /// The RabbitMQ entry in the registry of product families.
-pub const FAMILY: ProductFamily = ProductFamily {
+pub(crate) const FAMILY: ProductFamily = ProductFamily {
     charts: &[Chart {
         discard_fields: &[
             DataLossOptInField::for_loss("recovery.confirmation"),
@@ -60,7 +60,7 @@ pub const FAMILY: ProductFamily = ProductFamily {
 
 /// The RabbitMQ subcommands.
 #[derive(Debug, Subcommand)]
-pub enum RabbitmqCommand {
+pub(crate) enum RabbitmqCommand {
     /// Query any RabbitMQ cluster, or close a connection, purge a queue or move dead letters in a release.
     #[command(subcommand)]
     Rabbitmq(RabbitmqSubcommand),
@@ -77,7 +77,7 @@ pub enum RabbitmqCommand {
 
 /// The subcommands of `rabbitmq`.
 #[derive(Debug, Subcommand)]
-pub enum RabbitmqSubcommand {
+pub(crate) enum RabbitmqSubcommand {
     #[command(flatten)]
     Query(queries::Query),
     #[command(flatten)]

@@ -19,7 +19,7 @@ use super::loss;
 
 /// The read timeout. It is long because a node responds slowly while it tries to reach a member
 /// that is down.
-pub const READ_TIMEOUT: Duration = Duration::from_secs(30);
+pub(crate) const READ_TIMEOUT: Duration = Duration::from_secs(30);
 /// The write timeout. It exceeds the node's own timeouts, because a node aborts a membership change
 /// when its client disconnects.
 const WRITE_TIMEOUT: Duration = Duration::from_mins(3);
@@ -37,7 +37,7 @@ fn parse_count(output: &str) -> Result<Answer, Error> {
 }
 
 /// Reads a server's version and members.
-pub async fn server(client: &Client, address: &str) -> Result<ServerView, Error> {
+pub(crate) async fn server(client: &Client, address: &str) -> Result<ServerView, Error> {
     let (overview, members) = tokio::try_join!(client.overview(address), client.nodes(address))?;
     let server = ServerView {
         version: overview.rabbitmq_version,
@@ -53,7 +53,7 @@ pub async fn server(client: &Client, address: &str) -> Result<ServerView, Error>
 }
 
 /// Reads the report of a pod's agent.
-pub async fn report(
+pub(crate) async fn report(
     client: &Client,
     names: &NodeNames,
     ordinal: u32,
@@ -72,7 +72,7 @@ pub async fn report(
 
 /// Reads from and writes to the RabbitMQ nodes of one release.
 #[derive(Debug)]
-pub struct NodeClient {
+pub(crate) struct NodeClient {
     pub full_name: String,
     pub names: NodeNames,
     pub reader: Client,
@@ -87,7 +87,7 @@ fn unsupported() -> Error {
 }
 
 impl NodeClient {
-    pub fn new(
+    pub(crate) fn new(
         full_name: String,
         names: NodeNames,
         credentials: Credentials,
@@ -105,7 +105,7 @@ impl NodeClient {
 
     /// Whether no node with data uses the Erlang cookie whose digest is `cookie`, which means that
     /// a rotation to that cookie has not begun. Returns false if no node reports data.
-    pub async fn have_other_cookie(&self, replicas: u32, cookie: &str) -> bool {
+    pub(crate) async fn have_other_cookie(&self, replicas: u32, cookie: &str) -> bool {
         let reports = (0..replicas).map(|ordinal| report(&self.reader, &self.names, ordinal));
         let reports = futures::future::join_all(reports).await;
         let mut holders = reports
@@ -116,7 +116,7 @@ impl NodeClient {
         holders.peek().is_some() && holders.all(|it| it.cookie != cookie)
     }
 
-    pub async fn read(
+    pub(crate) async fn read(
         &self,
         kubernetes: &kubernetes::Client,
         ordinal: u32,
@@ -167,7 +167,7 @@ impl NodeClient {
         })
     }
 
-    pub async fn write(
+    pub(crate) async fn write(
         &self,
         kubernetes: &kubernetes::Client,
         ordinal: u32,
@@ -259,7 +259,7 @@ impl NodeClient {
 
     /// Returns warnings that do not fail an upgrade: alarms, and a `guest` user with the default
     /// password.
-    pub async fn warnings(&self) -> Vec<String> {
+    pub(crate) async fn warnings(&self) -> Vec<String> {
         let address = &self.names.address(0, MANAGEMENT_PORT);
         let server = server(&self.reader, address).await.unwrap_or_default();
         let alarm = health::alarm(&server).map(|alarm| format!("the cluster {alarm}"));

@@ -18,7 +18,7 @@ use crate::output::response::print;
 
 /// A RabbitMQ query.
 #[derive(Debug, Subcommand)]
-pub enum Query {
+pub(crate) enum Query {
     /// Query every node, and report stopped nodes, differing member lists, partitions and alarms.
     Status(ClusterArguments),
     /// List queues and streams with type, depth, consumers, replicas and leader.
@@ -45,7 +45,7 @@ pub enum Query {
 
 /// The options of the subcommands that print a list.
 #[derive(Args, Debug)]
-pub struct ListArguments {
+pub(crate) struct ListArguments {
     /// The cluster to query
     #[command(flatten)]
     target: ClusterArguments,
@@ -56,7 +56,7 @@ pub struct ListArguments {
 
 /// The cluster to query, and the output format.
 #[derive(Args, Debug)]
-pub struct ClusterArguments {
+pub(crate) struct ClusterArguments {
     /// Helm release name. Pod IPs and credentials are read from Kubernetes
     #[arg(value_name = "RELEASE", required_unless_present_any = ["nodes", "release"], conflicts_with_all = ["nodes", "credentials"])]
     name: Option<String>,
@@ -79,7 +79,7 @@ pub struct ClusterArguments {
 
 impl Query {
     /// Runs the query and prints the result.
-    pub fn run(&self) -> Exit {
+    pub(crate) fn run(&self) -> Exit {
         let (Self::Status(target)
         | Self::Queues { target, .. }
         | Self::Connections(ListArguments { target, .. })

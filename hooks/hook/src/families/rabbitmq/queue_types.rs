@@ -63,7 +63,7 @@ async fn survey(
 }
 
 /// The default queue types that the values specify.
-pub struct DesiredQueueTypes {
+pub(crate) struct DesiredQueueTypes {
     /// The default queue type of each declared virtual host.
     declared: BTreeMap<String, &'static str>,
     /// The old and the new default of the other virtual hosts, if the upgrade changes it.
@@ -75,7 +75,7 @@ pub struct DesiredQueueTypes {
 
 impl DesiredQueueTypes {
     /// Collects the default queue types from the values and from this upgrade's `changes`.
-    pub fn of(values: &Values, changes: &[FieldChange]) -> Self {
+    pub(crate) fn of(values: &Values, changes: &[FieldChange]) -> Self {
         let change_of = |path| changes.iter().find(|it| it.path == path);
         let types = |change: &FieldChange| {
             [&change.old, &change.new].map(|settings| default_queue_type(settings).to_owned())
@@ -94,7 +94,7 @@ impl DesiredQueueTypes {
     }
 
     /// Whether the values declare no virtual host and leave the global default unchanged.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.declared.is_empty() && self.setting.is_none()
     }
 
@@ -133,7 +133,7 @@ impl DesiredQueueTypes {
 
     /// Refuses a new default queue type that would reject clients. If no node responds, an upgrade
     /// that changes no default is allowed, because that upgrade may be what repairs the cluster.
-    pub async fn check(&self, nodes: &NodeClient, replicas: u32) -> Result<(), Problem> {
+    pub(crate) async fn check(&self, nodes: &NodeClient, replicas: u32) -> Result<(), Problem> {
         let matters = |name: &str, vhost: &Value| self.change(name, vhost).is_some();
         if let Some((vhosts, queues)) = survey(nodes, replicas, matters).await {
             let refusal = vhosts
@@ -154,7 +154,7 @@ impl DesiredQueueTypes {
 
 /// The virtual hosts that a rollback removes from the values, but that existed before they were
 /// listed there. They keep their current default queue type.
-pub struct RemovedVhosts {
+pub(crate) struct RemovedVhosts {
     names: Vec<String>,
     /// The default queue type of a virtual host that the values do not list.
     inherited: String,
@@ -164,7 +164,7 @@ impl RemovedVhosts {
     /// Finds the virtual hosts that a rollback removes from the values and that may have had queues
     /// before they were listed. That is the default virtual host, or any if the applied revision
     /// allowed changing the default queue type.
-    pub fn of(values: &Values, changes: &[FieldChange], applied: &ManifestValues) -> Self {
+    pub(crate) fn of(values: &Values, changes: &[FieldChange], applied: &ManifestValues) -> Self {
         let removed = entries(changes, "topology.vhosts")
             .into_iter()
             .filter(|(_, new)| new.is_null());
@@ -197,7 +197,7 @@ impl RemovedVhosts {
 
     /// Returns a problem if the default queue type that a virtual host keeps would reject clients.
     /// If no node responds, the rollback is allowed, because it may be what repairs the cluster.
-    pub async fn obstacle(&self, nodes: &NodeClient, replicas: u32) -> Option<Problem> {
+    pub(crate) async fn obstacle(&self, nodes: &NodeClient, replicas: u32) -> Option<Problem> {
         self.names.first()?;
         let matters = |name: &str, _: &Value| self.names.iter().any(|it| it == name);
         let (vhosts, queues) = survey(nodes, replicas, matters).await?;

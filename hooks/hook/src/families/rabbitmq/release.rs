@@ -31,7 +31,7 @@ use crate::input::late_secrets;
 use crate::kubernetes::connection::block_on;
 use crate::output::failure::Failure;
 
-pub struct RabbitmqRelease {
+pub(crate) struct RabbitmqRelease {
     pub file: rabbitmq::Desired,
     pub revision: Option<u64>,
     /// Whether Secrets that the values name may be created only when Helm applies the manifests.

@@ -18,7 +18,7 @@ const VALIDITY: Duration = Duration::from_mins(2);
 
 /// The result of one node's inspection.
 #[derive(Clone, Debug)]
-pub struct SingleCopyData {
+pub(crate) struct SingleCopyData {
     /// The queues and streams that need the node.
     pub queues: Vec<String>,
     /// A description of the unreplicated data that the node's plugins store.
@@ -27,12 +27,12 @@ pub struct SingleCopyData {
 }
 
 /// Formats a queue's name for the error that refuses to discard a node's volume.
-pub fn describe(queue: &Queue) -> String {
+pub(crate) fn describe(queue: &Queue) -> String {
     format!("{:?} in vhost {:?}", queue.name, queue.vhost)
 }
 
 /// A function that sends a query to the RabbitMQ pod with a given StatefulSet ordinal.
-pub trait NodeReader: AsyncFn(u32, PodQuery) -> Result<Answer, Error> {}
+pub(crate) trait NodeReader: AsyncFn(u32, PodQuery) -> Result<Answer, Error> {}
 
 impl<F: AsyncFn(u32, PodQuery) -> Result<Answer, Error>> NodeReader for F {}
 
@@ -90,7 +90,7 @@ async fn dependent_queues(read: &impl NodeReader, peer: u32, node: &String) -> O
 
 impl SingleCopyData {
     /// Inspects a node, given by its ordinal and name, through the first of the other `replicas` that responds.
-    pub async fn of(
+    pub(crate) async fn of(
         read: &impl NodeReader,
         (ordinal, node): (u32, &String),
         replicas: u32,
@@ -125,7 +125,7 @@ impl SingleCopyData {
     }
 
     /// Whether the inspection is recent enough for a node that still serves clients.
-    pub fn is_recent(&self) -> bool {
+    pub(crate) fn is_recent(&self) -> bool {
         self.finished.elapsed() < VALIDITY
     }
 }

@@ -13,7 +13,7 @@ use crate::input::certificates::{
 };
 
 /// Checks the certificate and its private key, and the CA if there is one or the settings need one.
-pub fn check(directory: &Path, tls: &Tls) -> Result<(), Problem> {
+pub(crate) fn check(directory: &Path, tls: &Tls) -> Result<(), Problem> {
     let chain = certificates(directory, CERTIFICATE_KEY)?;
     let has_ca = directory
         .join(AUTHORITIES_KEY)

@@ -24,7 +24,7 @@ const DATABASE: &str = "mnesia";
 
 /// The data volume and the pod's runtime directory.
 #[derive(Debug)]
-pub struct SharedVolumes {
+pub(crate) struct SharedVolumes {
     pub data: PathBuf,
     pub run: PathBuf,
 }
@@ -33,7 +33,7 @@ impl SharedVolumes {
     /// Reads the node's membership record from the volume, or creates one. If there is data but the
     /// record is missing or truncated, the node counts as a cluster member, so that its data is
     /// never replaced.
-    pub fn load(&self) -> io::Result<VolumeRecord> {
+    pub(crate) fn load(&self) -> io::Result<VolumeRecord> {
         match fs::read(self.data.join(RECORD)) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             stored => match serde_json::from_slice(&stored?) {
@@ -68,12 +68,12 @@ impl SharedVolumes {
         Ok(record)
     }
 
-    pub fn store(&self, record: &VolumeRecord) -> io::Result<()> {
+    pub(crate) fn store(&self, record: &VolumeRecord) -> io::Result<()> {
         replace(&self.data.join(RECORD), &serde_json::to_string(record)?)
     }
 
     /// Whether a member's data directory was deleted although its record remains.
-    pub fn is_wiped(&self, record: &VolumeRecord) -> bool {
+    pub(crate) fn is_wiped(&self, record: &VolumeRecord) -> bool {
         record.role == MembershipState::Member
             && matches!(
                 self.data.join(DATABASE).join(&record.node).try_exists(),
@@ -81,12 +81,12 @@ impl SharedVolumes {
             )
     }
 
-    pub fn image_version(&self) -> io::Result<String> {
+    pub(crate) fn image_version(&self) -> io::Result<String> {
         fs::read_to_string(self.run.join("version"))
     }
 
     /// The server's list of enabled feature flags, as an Erlang term.
-    pub fn feature_flags(&self, record: &VolumeRecord) -> io::Result<String> {
+    pub(crate) fn feature_flags(&self, record: &VolumeRecord) -> io::Result<String> {
         fs::read_to_string(
             self.data
                 .join(DATABASE)
@@ -94,16 +94,16 @@ impl SharedVolumes {
         )
     }
 
-    pub fn cookie(&self) -> io::Result<SecretString> {
+    pub(crate) fn cookie(&self) -> io::Result<SecretString> {
         credentials::read(&self.data, COOKIE)
     }
 
-    pub fn set_cookie(&self, cookie: &SecretString) -> io::Result<()> {
+    pub(crate) fn set_cookie(&self, cookie: &SecretString) -> io::Result<()> {
         replace(&self.data.join(COOKIE), cookie.expose_secret().trim_end())
     }
 
     /// Stores the Secret's cookie if the volume has none, or a truncated copy of it.
-    pub fn complete_cookie(&self, secret: &SecretString) -> io::Result<()> {
+    pub(crate) fn complete_cookie(&self, secret: &SecretString) -> io::Result<()> {
         let wanted = secret.expose_secret().trim_end();
         match self.cookie() {
             Ok(own)
@@ -117,7 +117,7 @@ impl SharedVolumes {
     }
 
     /// Moves the server's data aside, if there is any, and returns its new path.
-    pub fn set_aside(&self) -> io::Result<Option<PathBuf>> {
+    pub(crate) fn set_aside(&self) -> io::Result<Option<PathBuf>> {
         let database = self.data.join(DATABASE);
         if !database.try_exists()? {
             return Ok(None);
@@ -130,12 +130,12 @@ impl SharedVolumes {
         Ok(Some(target))
     }
 
-    pub fn is_started(&self) -> bool {
+    pub(crate) fn is_started(&self) -> bool {
         self.run.join("start").exists()
     }
 
     /// Writes the server's formation settings and lets it start.
-    pub fn start(&self, record: &VolumeRecord, password: &SecretString) -> io::Result<()> {
+    pub(crate) fn start(&self, record: &VolumeRecord, password: &SecretString) -> io::Result<()> {
         // Erlang rejects a cookie that the kubelet has made group-readable for `fsGroup`, and the pod's user may have changed.
         if fs::set_permissions(self.data.join(COOKIE), Permissions::from_mode(0o600)).is_err() {
             self.set_cookie(&self.cookie()?)?;
@@ -177,7 +177,7 @@ impl SharedVolumes {
     }
 
     /// Asks the server to stop, and returns whether it has.
-    pub fn stop(&self) -> io::Result<bool> {
+    pub(crate) fn stop(&self) -> io::Result<bool> {
         if self.is_started() {
             fs::remove_file(self.run.join("start"))?;
         }

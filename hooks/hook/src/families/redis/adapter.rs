@@ -64,7 +64,7 @@ impl SlotMigrationProgress {
 
 /// The engine adapter for a Redis release.
 #[derive(Debug)]
-pub struct RedisAdapter {
+pub(crate) struct RedisAdapter {
     client: client::Client,
     source: Option<TakeoverConnection>,
     /// The servers that must have their data on disk before they stop, and whether each has the
@@ -86,7 +86,7 @@ struct TakeoverConnection {
 
 impl RedisAdapter {
     /// Creates an adapter whose calls end within the timeout of a command.
-    pub fn new(
+    pub(crate) fn new(
         credentials: Option<client::Credentials>,
         encryption: Option<client::TlsClientConfig>,
     ) -> Self {
@@ -109,7 +109,7 @@ impl RedisAdapter {
 
     /// Configures the release's own servers. During a takeover, all other addresses use the
     /// credentials of the source.
-    pub fn of_release(mut self, desired: &DesiredRelease) -> Self {
+    pub(crate) fn of_release(mut self, desired: &DesiredRelease) -> Self {
         self.persistent = stopping::persistent(desired)
             .map(|server| (server.clone(), stopping::is_alone(desired, server)))
             .collect();

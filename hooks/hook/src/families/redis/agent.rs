@@ -28,7 +28,7 @@ const TICK: Duration = Duration::from_millis(500);
 const GRACE: Duration = Duration::from_secs(5);
 
 /// Runs until the pod terminates.
-pub fn run(desired: &DesiredRelease, access: &SecretMounts) -> Result<Exit, Failure> {
+pub(crate) fn run(desired: &DesiredRelease, access: &SecretMounts) -> Result<Exit, Failure> {
     let addresses: Vec<_> = desired
         .servers()
         .map(|server| server.address.clone())

@@ -9,7 +9,7 @@ use crate::input::arguments::{OutputFormat, TopologyFormat, address};
 
 /// Redis and Valkey queries and single-key changes.
 #[derive(Debug, Subcommand)]
-pub enum QueryCommand {
+pub(crate) enum QueryCommand {
     /// Show servers with their roles, slots, replication lag, memory, key counts and problems.
     Topology {
         /// Connection options
@@ -135,7 +135,7 @@ pub enum QueryCommand {
 impl QueryCommand {
     /// Returns the release and the Redis key that the positional arguments name. With `--servers` there is no release, and the first
     /// argument is the key. The key is empty for a query that takes none.
-    pub fn subject(&self) -> Result<(Option<&str>, Bytes), String> {
+    pub(crate) fn subject(&self) -> Result<(Option<&str>, Bytes), String> {
         let asked = self.asked();
         let (mut release, mut key) = (asked.release.as_deref(), "");
         if let Self::Value { key: second, .. }
@@ -154,7 +154,7 @@ impl QueryCommand {
     }
 
     /// The connection options of this query.
-    pub fn asked(&self) -> &ConnectionOptions {
+    pub(crate) fn asked(&self) -> &ConnectionOptions {
         match self {
             Self::Topology { asked, .. } => asked,
             Self::Slots { common, .. }
@@ -171,7 +171,7 @@ impl QueryCommand {
 
 /// Options shared by all queries except `topology`.
 #[derive(Args, Debug)]
-pub struct CommonOptions {
+pub(crate) struct CommonOptions {
     /// Connection options
     #[command(flatten)]
     pub asked: ConnectionOptions,
@@ -182,7 +182,7 @@ pub struct CommonOptions {
 
 /// Connection and authentication options.
 #[derive(Args, Debug)]
-pub struct ConnectionOptions {
+pub(crate) struct ConnectionOptions {
     /// Helm release name. Pods and credentials are read from Kubernetes
     #[arg(value_name = "RELEASE", index = 1, required_unless_present = "servers")]
     pub release: Option<String>,
@@ -213,7 +213,7 @@ pub struct ConnectionOptions {
 
 impl ConnectionOptions {
     /// Refuses the options that do not apply to a release.
-    pub fn require_no_addresses(&self) -> Result<(), String> {
+    pub(crate) fn require_no_addresses(&self) -> Result<(), String> {
         if !self.servers.is_empty()
             || self.credentials.is_some()
             || self.sentinel_credentials.is_some()
@@ -227,7 +227,7 @@ impl ConnectionOptions {
 
 /// Rate limit for key scans.
 #[derive(Args, Debug)]
-pub struct ScanRateLimit {
+pub(crate) struct ScanRateLimit {
     /// Keys to scan per second across all masters
     #[arg(long, value_name = "NUMBER", default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(1..))]
     pub rate: u32,

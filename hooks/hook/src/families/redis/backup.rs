@@ -13,7 +13,7 @@ use crate::backup::subject::BackupOrRestoreServers;
 use crate::input::arguments::SecretMounts;
 
 /// The servers at these addresses.
-pub fn servers(
+pub(crate) fn servers(
     addresses: Vec<String>,
     access: &SecretMounts,
     patience: Duration,

@@ -24,7 +24,7 @@ const PATIENCE: Duration = Duration::from_secs(20);
 type CheckResult<T> = Result<T, Box<dyn std::error::Error>>;
 
 /// Prints one line for each shard and Sentinel, and for a certificate that is about to expire.
-pub fn run(desired: &DesiredRelease, access: &SecretMounts) -> Result<Exit, Failure> {
+pub(crate) fn run(desired: &DesiredRelease, access: &SecretMounts) -> Result<Exit, Failure> {
     let check = HealthCheck {
         client: credentials::client(access)?,
         desired,

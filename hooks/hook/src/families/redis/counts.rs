@@ -23,7 +23,7 @@ fn field(line: &str, name: &str) -> u64 {
 }
 
 /// The calls that did not fail, in a line of `INFO commandstats`.
-pub fn successful_calls(line: &str) -> u64 {
+pub(crate) fn successful_calls(line: &str) -> u64 {
     field(line, "calls=").saturating_sub(field(line, "failed_calls="))
 }
 
@@ -66,7 +66,7 @@ fn count(name: String, info: &InfoFields) -> DataCount {
 
 /// Counts the keys without a TTL in each shard whose master responds. Returns no counts for a
 /// standby, because it gets its data from its primary.
-pub async fn counts(client: &Client, desired: &DesiredRelease) -> Vec<DataCount> {
+pub(crate) async fn counts(client: &Client, desired: &DesiredRelease) -> Vec<DataCount> {
     let is_kept = !desired.requirements.is_ephemeral && !desired.is_standby();
     let shards = desired.shards.iter().filter(|_| is_kept);
     let counts = shards.map(async |shard| {

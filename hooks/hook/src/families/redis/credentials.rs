@@ -20,7 +20,7 @@ const USER: &str = "username";
 /// # Errors
 ///
 /// Fails if the password file is missing or empty.
-pub fn read(directory: Option<&Path>) -> Result<Option<Credentials>, Problem> {
+pub(crate) fn read(directory: Option<&Path>) -> Result<Option<Credentials>, Problem> {
     let Some(directory) = directory else {
         return Ok(None);
     };
@@ -48,7 +48,7 @@ pub fn read(directory: Option<&Path>) -> Result<Option<Credentials>, Problem> {
 }
 
 /// A client with the mounted password and CA.
-pub fn client(access: &SecretMounts) -> Result<Client, Problem> {
+pub(crate) fn client(access: &SecretMounts) -> Result<Client, Problem> {
     Ok(Client {
         credentials: read(access.credentials.as_deref())?,
         encryption: tls::encryption(access.tls.as_deref())?,

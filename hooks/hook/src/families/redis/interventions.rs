@@ -27,7 +27,7 @@ const TIMEOUTS: Timeouts = Timeouts {
 
 /// The subcommands that close a client connection, kill a script or end a pause.
 #[derive(Debug, Subcommand)]
-pub enum InterventionCommand {
+pub(crate) enum InterventionCommand {
     /// Close the client connections that match, on all servers. Replication links are never closed.
     #[command(group(ArgGroup::new("selector").required(true).multiple(true)))]
     KillClient {
@@ -61,7 +61,7 @@ pub enum InterventionCommand {
 /// The options that `kill-client`, `kill-script` and `unpause` share.
 #[derive(Args, Debug)]
 #[command(mut_arg("servers", |servers| servers.help("Server addresses (repeatable). Only these servers are contacted")))]
-pub struct InterventionOptions {
+pub(crate) struct InterventionOptions {
     #[command(flatten)]
     common: CommonOptions,
     #[command(flatten)]
@@ -70,7 +70,7 @@ pub struct InterventionOptions {
 
 impl InterventionCommand {
     /// Previews the change, and applies it once it is approved.
-    pub fn run(self) -> Exit {
+    pub(crate) fn run(self) -> Exit {
         match self {
             Self::KillClient {
                 options,

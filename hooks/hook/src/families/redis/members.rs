@@ -36,7 +36,7 @@ const DISCOVERY_POLL: Duration = Duration::from_millis(250);
 type ReplyFields = BTreeMap<String, String>;
 
 /// The servers of a Redis release.
-pub struct RedisMembers {
+pub(crate) struct RedisMembers {
     pub desired: DesiredRelease,
     pub client: Client,
 }
@@ -211,7 +211,7 @@ impl RedisMembers {
     }
 
     /// Waits until every responding Sentinel could fail over, and returns a warning otherwise. They learn of replicas only every 10 seconds.
-    pub async fn await_known_replicas(&self) -> Option<String> {
+    pub(crate) async fn await_known_replicas(&self) -> Option<String> {
         if self.desired.servers().count() < 2 || self.desired.is_standby() {
             return None;
         }

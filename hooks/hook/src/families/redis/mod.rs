@@ -3,17 +3,17 @@
 mod adapter;
 mod agent;
 mod arguments;
-pub mod backup;
+pub(crate) mod backup;
 mod check;
 mod counts;
-pub mod credentials;
+pub(crate) mod credentials;
 mod interventions;
 mod members;
 mod preflight;
 mod queries;
 mod release;
 mod site_state;
-pub mod source;
+pub(crate) mod source;
 mod stopping;
 mod takeover;
 mod tls;
@@ -34,7 +34,7 @@ use crate::output::failure::Failure;
 const TAKEOVER: &str = "move the data there with `takeover` or a backup";
 
 /// The Redis and Valkey entry in the registry of product families.
-pub const FAMILY: ProductFamily = ProductFamily {
+pub(crate) const FAMILY: ProductFamily = ProductFamily {
     charts: &[
         Chart {
             migration: TAKEOVER,
@@ -56,7 +56,7 @@ pub const FAMILY: ProductFamily = ProductFamily {
 
 /// The Redis subcommands.
 #[derive(Debug, Subcommand)]
-pub enum RedisCommand {
+pub(crate) enum RedisCommand {
     /// Query the topology, keys and clients of any Redis or Valkey server, or stop a client, a script or a pause.
     #[command(subcommand)]
     Redis(RedisSubcommand),
@@ -70,7 +70,7 @@ pub enum RedisCommand {
 
 /// The subcommands of `redis`.
 #[derive(Debug, Subcommand)]
-pub enum RedisSubcommand {
+pub(crate) enum RedisSubcommand {
     #[command(flatten)]
     Question(arguments::QueryCommand),
     #[command(flatten)]
@@ -96,7 +96,7 @@ impl FamilyCommand for RedisCommand {
     }
 }
 
-pub fn desired(file: &DesiredFile) -> Result<DesiredRelease, Error> {
+pub(crate) fn desired(file: &DesiredFile) -> Result<DesiredRelease, Error> {
     let mut desired = match file.chart() {
         redis::CHART => DesiredRelease::of_single(&file.typed()?, file.revision),
         redis_cluster::CHART => DesiredRelease::of(&file.typed()?, file.revision)

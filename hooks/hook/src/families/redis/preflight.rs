@@ -9,7 +9,7 @@ use midships_operations_redis::{DesiredRelease, Server};
 use crate::output::log;
 
 /// Refuses values that would silently lose writes or streams. The operations report servers that do not respond.
-pub async fn refusal(
+pub(crate) async fn refusal(
     client: &Client,
     desired: &DesiredRelease,
     disabled_commands: &[String],

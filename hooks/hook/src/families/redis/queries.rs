@@ -35,7 +35,7 @@ const TIMEOUTS: Timeouts = Timeouts {
 const PROGRESS_EVERY: Duration = Duration::from_millis(500);
 
 /// Runs a query and prints the response.
-pub fn ask(question: &QueryCommand) -> Exit {
+pub(crate) fn ask(question: &QueryCommand) -> Exit {
     let asked = question.asked();
     let (release, key) = match question.subject() {
         Ok(subject) => subject,

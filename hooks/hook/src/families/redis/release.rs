@@ -42,7 +42,7 @@ use crate::output::failure::Failure;
 const BLANK_ORDINALS: &str = "cluster-announce-port";
 
 /// The user's password Secret, if the values name one.
-pub fn secret(values: &Value) -> Option<SecretReference> {
+pub(crate) fn secret(values: &Value) -> Option<SecretReference> {
     let authentication = ReleaseValues::of(values).authentication();
     let (name, key) = (authentication.secret_name(), authentication.secret_key()?);
     if !authentication.source().is(PasswordSource::Secret) || name.is_empty() || key.is_empty() {

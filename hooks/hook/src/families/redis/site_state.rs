@@ -12,7 +12,7 @@ use crate::output::log;
 
 /// Sets or removes keys in the ConfigMap with the cross-site replication state. A promotion is also
 /// published as an Event, because Helm deletes the Job of a successful upgrade, with its log.
-pub async fn write(
+pub(crate) async fn write(
     client: &Client,
     cluster: &str,
     entries: &[(String, Option<String>)],

@@ -15,7 +15,7 @@ const CREDENTIALS: &str = "/etc/midships-source/credentials";
 const TLS: &str = "/etc/midships-source/tls";
 
 /// Describes the first Secret for the source that the Job mounts but that does not exist.
-pub fn missing_secret() -> Option<String> {
+pub(crate) fn missing_secret() -> Option<String> {
     [(CREDENTIALS, "password"), (TLS, "CA")]
         .into_iter()
         .find(|(mount, _)| late_secrets::is_empty(Path::new(mount)))
@@ -23,7 +23,7 @@ pub fn missing_secret() -> Option<String> {
 }
 
 /// A client with the mounted Secrets of the source that `group` in the values describes.
-pub fn client(group: &str, login: &SourceAuthentication) -> Result<Client, Problem> {
+pub(crate) fn client(group: &str, login: &SourceAuthentication) -> Result<Client, Problem> {
     let mount = (!login.secret_name.is_empty()).then_some(Path::new(CREDENTIALS));
     let mut credentials = credentials::read(mount).map_err(|_| {
         Problem::new(
@@ -47,7 +47,7 @@ pub fn client(group: &str, login: &SourceAuthentication) -> Result<Client, Probl
 
 /// The client for the external Redis that the release replicates from in order to replace it, if
 /// there is one.
-pub fn of_takeover(desired: &DesiredRelease) -> Option<Result<Client, Problem>> {
+pub(crate) fn of_takeover(desired: &DesiredRelease) -> Option<Result<Client, Problem>> {
     Some(client(
         "takeover",
         &desired.requirements.takeover.as_ref()?.authentication,

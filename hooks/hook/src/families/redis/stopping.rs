@@ -29,7 +29,7 @@ const SAVE_SHARE: f32 = 0.8;
 const CLOSING: Duration = Duration::from_secs(2);
 
 /// Reads a section of `INFO`.
-pub async fn information(
+pub(crate) async fn information(
     client: &Client,
     server: &Server,
     section: &str,
@@ -39,7 +39,7 @@ pub async fn information(
 }
 
 /// The servers whose data outlasts their pods.
-pub fn persistent(desired: &DesiredRelease) -> impl Iterator<Item = &Server> {
+pub(crate) fn persistent(desired: &DesiredRelease) -> impl Iterator<Item = &Server> {
     desired
         .servers()
         .filter(|_| !desired.requirements.is_ephemeral)
@@ -66,7 +66,7 @@ fn needs_proof(pod: &Pod) -> bool {
 }
 
 /// Whether such a server serves clients, so that its silence does not mean that it is down.
-pub fn must_respond(pod: &Pod) -> bool {
+pub(crate) fn must_respond(pod: &Pod) -> bool {
     needs_proof(pod) && has_condition(pod, "Ready") && pod.metadata.deletion_timestamp.is_none()
 }
 
@@ -94,7 +94,7 @@ fn unverified(server: &Server, error: &CallError) -> StopRisk {
 
 /// Returns why stopping a server with the whole release would lose data. With `needs_proof`, a
 /// server that cannot be queried is a risk too.
-pub async fn risk(
+pub(crate) async fn risk(
     client: &Client,
     server: &Server,
     needs_proof: bool,
@@ -124,7 +124,7 @@ async fn is_rejection(server: &Server, error: &CallError) -> bool {
 }
 
 /// Returns why evicting a server would lose data. `pod` is `None` if it could not be read.
-pub async fn eviction_risk(
+pub(crate) async fn eviction_risk(
     client: &Client,
     server: &Server,
     pod: Option<&Pod>,
@@ -170,13 +170,13 @@ fn needs_save(info: &InfoFields, has_no_running_peer: bool) -> bool {
 
 /// Whether the server's shard has no other server. Its number of replicas cannot tell, because that
 /// includes a recorder, a standby and the target of a takeover.
-pub fn is_alone(desired: &DesiredRelease, server: &Server) -> bool {
+pub(crate) fn is_alone(desired: &DesiredRelease, server: &Server) -> bool {
     (desired.shards.iter()).any(|shard| matches!(&shard.servers[..], [it] if it.pod == server.pod))
 }
 
 /// Saves a snapshot where that is needed, and waits for it. Returns a risk if it cannot begin or is
 /// too slow. [`risk`] reports a save that has failed.
-pub async fn save(
+pub(crate) async fn save(
     client: &Client,
     server: &Server,
     pod: &Pod,

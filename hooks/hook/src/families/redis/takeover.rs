@@ -21,7 +21,7 @@ use crate::input::arguments::SecretMounts;
 const RESTORE_USER: &str = "midships-restore";
 
 /// The external Redis that a takeover replicates from, as the values describe it.
-pub struct TakeoverSource {
+pub(crate) struct TakeoverSource {
     settings: TakeoverSettings,
     address: String,
     is_standby: bool,
@@ -41,7 +41,7 @@ struct SourceActivity {
 }
 
 impl TakeoverSource {
-    pub fn of(values: &Value) -> Option<Self> {
+    pub(crate) fn of(values: &Value) -> Option<Self> {
         // Parse the values as the user set them, because the effective replication settings of a
         // primary omit the source's host.
         let values = ReleaseValues::of(values);
@@ -70,7 +70,7 @@ impl TakeoverSource {
 
     /// Refuses a source that does not allow replication. Also refuses turning off
     /// `takeover.enabled` if clients have written to the source since the cutover.
-    pub async fn refusal(&self) -> Option<Problem> {
+    pub(crate) async fn refusal(&self) -> Option<Problem> {
         if self.is_standby {
             let mut server = self.client.connect(&self.address).await.ok()?;
             return (!allows_replication(&mut server, &self.settings.authentication.username).await).then(|| {
@@ -98,7 +98,7 @@ impl TakeoverSource {
 
     /// Warns about ACL users that are not copied, and about clients that still use the source.
     /// `values` are those of the release.
-    pub async fn warnings(&self, values: &Value) -> Vec<String> {
+    pub(crate) async fn warnings(&self, values: &Value) -> Vec<String> {
         let mut warnings = Vec::new();
         let declared = ReleaseValues::of(values).authentication().users();
         let mut missing = self.users().await;

@@ -14,7 +14,7 @@ use crate::input::certificates::{authorities, certificates, private_key, unusabl
 /// # Errors
 ///
 /// Fails if a file is missing or invalid.
-pub fn encryption(
+pub(crate) fn encryption(
     directory: Option<&Path>,
 ) -> Result<Option<midships_client_redis::TlsClientConfig>, Problem> {
     let Some(directory) = directory else {

@@ -20,14 +20,14 @@ use crate::engine::adapter::{self, Adapter, PodRemoval, ServerCallError as _};
 use crate::engine::log_saver::pods_removed_by;
 
 /// The addresses of a release's brokers and name servers.
-pub fn addresses(desired: &DesiredRelease) -> Vec<String> {
+pub(crate) fn addresses(desired: &DesiredRelease) -> Vec<String> {
     let brokers = desired.brokers.iter().map(|broker| &broker.address);
     brokers.chain(&desired.name_servers).cloned().collect()
 }
 
 /// The engine adapter for RocketMQ brokers and name servers.
 #[derive(Clone, Debug)]
-pub struct RocketmqAdapter {
+pub(crate) struct RocketmqAdapter {
     client: Arc<client::Client>,
     credentials: Option<client::Credentials>,
     encryption: Option<client::TlsSettings>,
@@ -38,7 +38,7 @@ pub struct RocketmqAdapter {
 
 impl RocketmqAdapter {
     /// Creates an adapter whose calls end within the timeout of a command.
-    pub fn new(
+    pub(crate) fn new(
         credentials: Option<client::Credentials>,
         encryption: Option<client::TlsSettings>,
     ) -> Self {
@@ -55,7 +55,7 @@ impl RocketmqAdapter {
     }
 
     /// Returns a copy that reuses its connections, for work that sends a request per queue.
-    pub fn pooled(&self) -> Self {
+    pub(crate) fn pooled(&self) -> Self {
         let client = client::Client::reusing_connections(client::Timeouts::default())
             .signing_with(self.credentials.clone())
             .encrypting_with(self.encryption.clone());
@@ -66,13 +66,13 @@ impl RocketmqAdapter {
     }
 
     /// Wraps a broker for a comparison of its queues and metadata.
-    pub fn peer<'a>(&'a self, broker: &'a Broker) -> BrokerConnection<'a> {
+    pub(crate) fn peer<'a>(&'a self, broker: &'a Broker) -> BrokerConnection<'a> {
         BrokerConnection::new(&self.client, &broker.address, &broker.pod)
     }
 
     /// Compares a replica's queues and metadata with its master's. Only one comparison runs at a
     /// time, which bounds the Job's memory.
-    pub async fn compare(
+    pub(crate) async fn compare(
         &self,
         kubernetes: &kubernetes::Client,
         replica: &Broker,
@@ -93,12 +93,16 @@ impl RocketmqAdapter {
     }
 
     /// Whether a broker acts as a master.
-    pub async fn is_master(&self, broker: &Broker) -> Result<bool, RequestFailure> {
+    pub(crate) async fn is_master(&self, broker: &Broker) -> Result<bool, RequestFailure> {
         Ok(self.setting(broker, ID_SETTING).await? == "0")
     }
 
     /// One setting of a running broker, or an empty text if it has no such setting.
-    pub async fn setting(&self, broker: &Broker, key: &str) -> Result<String, RequestFailure> {
+    pub(crate) async fn setting(
+        &self,
+        broker: &Broker,
+        key: &str,
+    ) -> Result<String, RequestFailure> {
         match self
             .call(broker, client::Request::BrokerConfiguration)
             .await?
@@ -114,7 +118,11 @@ impl RocketmqAdapter {
     }
 
     /// The master among the `brokers` of a group.
-    pub async fn master<'a>(&self, brokers: &'a [Broker], group: &str) -> Option<&'a Broker> {
+    pub(crate) async fn master<'a>(
+        &self,
+        brokers: &'a [Broker],
+        group: &str,
+    ) -> Option<&'a Broker> {
         for broker in brokers {
             if broker.name == group
                 && (broker.is_master()
@@ -127,7 +135,7 @@ impl RocketmqAdapter {
     }
 
     /// The credentials with which requests are signed.
-    pub fn credentials(&self) -> Option<&client::Credentials> {
+    pub(crate) fn credentials(&self) -> Option<&client::Credentials> {
         self.credentials.as_ref()
     }
 
@@ -147,12 +155,12 @@ impl RocketmqAdapter {
     }
 
     /// The client of brokers and name servers.
-    pub fn client(&self) -> &client::Client {
+    pub(crate) fn client(&self) -> &client::Client {
         &self.client
     }
 
     /// Sends a request to a broker, and returns its reply.
-    pub async fn call(
+    pub(crate) async fn call(
         &self,
         broker: &Broker,
         request: client::Request,
@@ -164,7 +172,7 @@ impl RocketmqAdapter {
     }
 
     /// Reads the first offset of a broker's queue or, if `is_end`, the offset of its next message.
-    pub async fn bound(
+    pub(crate) async fn bound(
         &self,
         address: &str,
         topic: &str,
@@ -188,7 +196,7 @@ impl RocketmqAdapter {
     }
 
     /// The leading controller, and its record of a group.
-    pub async fn election<'a>(
+    pub(crate) async fn election<'a>(
         &self,
         controllers: &'a [String],
         group: &str,
@@ -218,7 +226,7 @@ impl RocketmqAdapter {
     }
 
     /// Reads the offsets of a broker's commit log, and the broker's start time.
-    pub async fn commit_log(&self, broker: &Broker) -> Result<CommitLog, RequestFailure> {
+    pub(crate) async fn commit_log(&self, broker: &Broker) -> Result<CommitLog, RequestFailure> {
         let log = match self
             .call(broker, client::Request::RuntimeInformation)
             .await?
@@ -243,7 +251,7 @@ impl RocketmqAdapter {
     /// Runs `change`, which changes a broker's settings, and keeps reporting the broker's earlier
     /// start time. On IPv6, the time of the last settings change is used as the start time, so the
     /// change would otherwise look like a restart and invalidate the comparisons of its commit log.
-    pub async fn keeping_boot<T, E>(
+    pub(crate) async fn keeping_boot<T, E>(
         &self,
         broker: &Broker,
         change: impl Future<Output = Result<T, E>>,

@@ -11,7 +11,7 @@ use crate::kubernetes::write::ApprovalFlags;
 
 /// The arguments of the `rocketmq` command.
 #[derive(Args, Debug)]
-pub struct RocketmqArguments {
+pub(crate) struct RocketmqArguments {
     /// The subcommand to run.
     #[command(subcommand)]
     pub question: QueryCommand,
@@ -19,7 +19,7 @@ pub struct RocketmqArguments {
 
 /// The subcommands that inspect a RocketMQ cluster.
 #[derive(Debug, Subcommand)]
-pub enum QueryCommand {
+pub(crate) enum QueryCommand {
     /// List brokers with role, version, permission, throughput, disk usage and replication lag.
     Cluster {
         /// Connection and output options
@@ -89,7 +89,7 @@ pub enum QueryCommand {
 
 /// The options for printing a list of messages.
 #[derive(Args, Debug)]
-pub struct ListOptions {
+pub(crate) struct ListOptions {
     /// The most messages to list
     #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u64).range(1..=10_000))]
     pub limit: u64,
@@ -100,7 +100,7 @@ pub struct ListOptions {
 
 #[derive(Args, Debug)]
 #[command(group(ArgGroup::new("wanted").required(true).multiple(true).args(["id", "key", "since"])))]
-pub struct FindArguments {
+pub(crate) struct FindArguments {
     #[command(flatten)]
     pub common: CommonOptions,
     /// Topic to search [default with --id or --key: all application topics]
@@ -123,7 +123,7 @@ pub struct FindArguments {
 }
 
 #[derive(Args, Debug)]
-pub struct DeadLettersArguments {
+pub(crate) struct DeadLettersArguments {
     #[command(flatten)]
     pub common: CommonOptions,
     /// Consumer group name
@@ -134,7 +134,7 @@ pub struct DeadLettersArguments {
 }
 
 #[derive(Args, Debug)]
-pub struct ResendArguments {
+pub(crate) struct ResendArguments {
     #[command(flatten)]
     pub common: CommonOptions,
     /// Consumer group name
@@ -151,7 +151,7 @@ pub struct ResendArguments {
 }
 
 #[derive(Args, Debug)]
-pub struct ResetOffsetArguments {
+pub(crate) struct ResetOffsetArguments {
     #[command(flatten)]
     pub common: CommonOptions,
     /// Consumer group name
@@ -185,7 +185,7 @@ fn target(text: &str) -> Result<ResetTarget, String> {
 
 impl QueryCommand {
     /// The options that all RocketMQ queries share.
-    pub fn common(&self) -> &CommonOptions {
+    pub(crate) fn common(&self) -> &CommonOptions {
         match self {
             Self::Cluster { common }
             | Self::Topics { common, .. }
@@ -202,7 +202,7 @@ impl QueryCommand {
 
 /// The connection and output options that all RocketMQ queries share.
 #[derive(Args, Debug)]
-pub struct CommonOptions {
+pub(crate) struct CommonOptions {
     /// Helm release name. Pods and credentials are read from Kubernetes
     #[arg(value_name = "RELEASE", required_unless_present = "name_servers", conflicts_with_all = ["name_servers", "credentials", "tls"])]
     pub release: Option<String>,

@@ -30,7 +30,7 @@ pub(super) fn subject(
 }
 
 /// Creates the client that exports and imports a release's metadata.
-pub fn metadata(
+pub(crate) fn metadata(
     file: &ClusterValues,
     access: &SecretMounts,
 ) -> Result<RocketmqMetadataClient, Problem> {
@@ -43,7 +43,10 @@ pub fn metadata(
 
 /// Creates the broker clients for the backup and restore of messages. Their calls are retried, so
 /// they have shorter timeouts.
-pub fn brokers(file: &ClusterValues, access: &SecretMounts) -> Result<BrokerEndpoints, Problem> {
+pub(crate) fn brokers(
+    file: &ClusterValues,
+    access: &SecretMounts,
+) -> Result<BrokerEndpoints, Problem> {
     let desired = file.desired();
     let addresses =
         groups(&desired).map(|group| group.iter().map(|broker| broker.address.clone()).collect());
@@ -58,7 +61,7 @@ pub fn brokers(file: &ClusterValues, access: &SecretMounts) -> Result<BrokerEndp
 }
 
 /// The brokers of each group.
-pub fn groups(desired: &DesiredRelease) -> impl Iterator<Item = &[Broker]> {
+pub(crate) fn groups(desired: &DesiredRelease) -> impl Iterator<Item = &[Broker]> {
     desired
         .brokers
         .chunk_by(|one, other| one.name == other.name)

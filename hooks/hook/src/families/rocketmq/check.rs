@@ -52,7 +52,7 @@ const ANOTHER_CERTIFICATE: &str = "its certificate differs from the one in tls.s
 const WRITABLE: u32 = 2;
 
 /// Checks a release, and prints each failure.
-pub fn check(arguments: &JobInput) -> Exit {
+pub(crate) fn check(arguments: &JobInput) -> Exit {
     let (desired, is_required) =
         match DesiredFile::read(&arguments.desired).and_then(|file| ClusterValues::read(&file)) {
             Ok(desired) => (desired.desired(), desired.values.tls.enforced),

@@ -44,14 +44,14 @@ impl CachedComparison {
 }
 
 /// The commit log comparisons of one Job, keyed by the replica's pod.
-pub struct LogComparisons {
+pub(crate) struct LogComparisons {
     servers: RocketmqAdapter,
     retention: Duration,
     compared: RefCell<BTreeMap<String, CachedComparison>>,
 }
 
 impl LogComparisons {
-    pub fn new(servers: RocketmqAdapter, values: &Values) -> Self {
+    pub(crate) fn new(servers: RocketmqAdapter, values: &Values) -> Self {
         Self {
             servers,
             retention: long_stop::retention(&serde_json::json!(values)),
@@ -60,7 +60,7 @@ impl LogComparisons {
     }
 
     /// The range of a broker's commit log that is still within the retention period.
-    pub fn extent(&self, log: &CommitLog) -> LogRange {
+    pub(crate) fn extent(&self, log: &CommitLog) -> LogRange {
         LogRange::new(
             log.retained_start(self.retention, Clock::start().now()),
             log.end,
@@ -68,7 +68,12 @@ impl LogComparisons {
     }
 
     /// Whether a replica's log is still known to match its master's, given these newer reports.
-    pub fn lineage(&self, pod: &str, replica: &CommitLog, master: &CommitLog) -> LogComparison {
+    pub(crate) fn lineage(
+        &self,
+        pod: &str,
+        replica: &CommitLog,
+        master: &CommitLog,
+    ) -> LogComparison {
         self.compared
             .borrow()
             .get(pod)
@@ -79,7 +84,7 @@ impl LogComparisons {
 
     /// Compares the range of the commit log that both brokers hold. Returns `None` if one does not
     /// respond.
-    pub async fn compare(
+    pub(crate) async fn compare(
         &self,
         client: &Client,
         replica: &Broker,
@@ -152,7 +157,7 @@ impl LogComparisons {
 
     /// Refuses a scale-in that removes a replica with messages that its master lacks. After this
     /// check, the scale-in operation keeps checking the offsets until Helm applies the manifests.
-    pub async fn check_removed_replicas(
+    pub(crate) async fn check_removed_replicas(
         &self,
         client: &Client,
         desired: &DesiredRelease,

@@ -9,7 +9,7 @@ use crate::families::counts::DataCount;
 use crate::output::log;
 
 /// Counts the topics, consumer groups and messages of each broker group whose master responds.
-pub async fn counts(servers: &RocketmqAdapter, desired: &DesiredRelease) -> Vec<DataCount> {
+pub(crate) async fn counts(servers: &RocketmqAdapter, desired: &DesiredRelease) -> Vec<DataCount> {
     let (servers, mut counts) = (servers.pooled(), Vec::new());
     for group in groups(desired) {
         let name = &group[0].name;

@@ -32,7 +32,7 @@ const ACL_EXCEPTION: &str = "AclException";
 /// # Errors
 ///
 /// Fails if a key is missing or contains invalid characters.
-pub fn read(directory: Option<&Path>) -> Result<Option<Credentials>, Problem> {
+pub(crate) fn read(directory: Option<&Path>) -> Result<Option<Credentials>, Problem> {
     let Some(directory) = directory else {
         return Ok(None);
     };
@@ -74,7 +74,7 @@ pub fn read(directory: Option<&Path>) -> Result<Option<Credentials>, Problem> {
 ///
 /// Fails if a name or key is too short for these versions, or the administrator cannot be inserted
 /// into the accounts file.
-pub fn check_accounts(directory: Option<&Path>, values: &Values) -> Result<(), Problem> {
+pub(crate) fn check_accounts(directory: Option<&Path>, values: &Values) -> Result<(), Problem> {
     let Some(directory) = directory.filter(|_| {
         values.brokers.enabled
             && values
@@ -157,7 +157,7 @@ fn accounts_defect(accounts: &str, administrator: &str) -> Option<String> {
 
 /// Returns a problem if a broker rejects the credentials. Each broker stores its own users, so all
 /// are queried. Brokers that do not respond are ignored.
-pub async fn refusal(
+pub(crate) async fn refusal(
     client: &Client,
     credentials: Option<&Credentials>,
     wanted: &DesiredRelease,
@@ -188,7 +188,7 @@ pub async fn refusal(
 }
 
 /// The masters on the source and target side of a topic transfer, as the name servers list them.
-pub async fn masters_of(client: &Client, wish: &TransferRequest) -> Vec<Broker> {
+pub(crate) async fn masters_of(client: &Client, wish: &TransferRequest) -> Vec<Broker> {
     let asked = wish
         .name_servers
         .iter()

@@ -92,7 +92,7 @@ impl SwitchoverState {
 }
 
 /// The switchover readiness of each pair of replica and master in one Job, keyed by their pods.
-pub struct SwitchoverTracker {
+pub(crate) struct SwitchoverTracker {
     servers: RocketmqAdapter,
     pairs: RefCell<BTreeMap<[String; 2], SwitchoverState>>,
     /// The pods whose volume or role depends on a comparison.
@@ -100,7 +100,7 @@ pub struct SwitchoverTracker {
 }
 
 impl SwitchoverTracker {
-    pub fn new(servers: RocketmqAdapter) -> Self {
+    pub(crate) fn new(servers: RocketmqAdapter) -> Self {
         Self {
             servers,
             pairs: RefCell::default(),
@@ -110,7 +110,7 @@ impl SwitchoverTracker {
 
     /// Requires a comparison for every pair of replica and master that includes this pod. Such a
     /// pair counts as uncompared until [`Self::compare`] has succeeded for it.
-    pub fn require(&self, pod: &str) {
+    pub(crate) fn require(&self, pod: &str) {
         self.examined.borrow_mut().insert(pod.to_owned());
     }
 
@@ -147,7 +147,7 @@ impl SwitchoverTracker {
     }
 
     /// Lets a replica fetch the tables while its master still accepts sends.
-    pub async fn await_tables(&self, pair: [&Broker; 2]) {
+    pub(crate) async fn await_tables(&self, pair: [&Broker; 2]) {
         let started = Instant::now();
         while started.elapsed() < FETCH
             && let Ok([copy, own]) = self.tables(pair).await
@@ -159,7 +159,7 @@ impl SwitchoverTracker {
     }
 
     /// Compares the queues and the metadata, if both brokers respond.
-    pub async fn compare(&self, client: &Client, pair @ [replica, master]: [&Broker; 2]) {
+    pub(crate) async fn compare(&self, client: &Client, pair @ [replica, master]: [&Broker; 2]) {
         let mut compared = None;
         if let (Ok(copy), Ok(own)) = (
             self.servers.commit_log(replica).await,
@@ -188,7 +188,7 @@ impl SwitchoverTracker {
     /// Records in `member` how a replica differs from its master. The comparison is valid only if
     /// the two brokers' current start times, `boots`, are those at which they were compared.
     /// Returns a description of the data that is never replicated from the master.
-    pub fn describe(
+    pub(crate) fn describe(
         &self,
         pair: [&Broker; 2],
         boots: [u64; 2],
@@ -230,7 +230,12 @@ impl SwitchoverTracker {
 
     /// If the master `is_fenced`, records in `member` which of its metadata the replica still
     /// lacks.
-    pub async fn follow(&self, pair: [&Broker; 2], is_fenced: bool, member: &mut GroupMember) {
+    pub(crate) async fn follow(
+        &self,
+        pair: [&Broker; 2],
+        is_fenced: bool,
+        member: &mut GroupMember,
+    ) {
         if !is_fenced {
             return self.with(pair, |it| (it.fenced, it.waiting_since) = (None, None));
         }
@@ -269,7 +274,7 @@ impl SwitchoverTracker {
     }
 
     /// Commits the master's consumer offsets on a replica, which would otherwise fetch them up to a minute later.
-    pub async fn copy_offsets(&self, pair @ [replica, _]: [&Broker; 2]) -> CopyResult {
+    pub(crate) async fn copy_offsets(&self, pair @ [replica, _]: [&Broker; 2]) -> CopyResult {
         let [copy, own] = self.tables(pair).await.map_err(|why| fault(replica, why))?;
         let (servers, positions) = (self.servers.pooled(), own.unfetched_offsets(&copy));
         let commit = async |position: &CommittedOffset| {

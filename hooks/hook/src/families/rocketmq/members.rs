@@ -29,7 +29,7 @@ const FLUSH_SETTING: &str = "flushDiskType";
 const SMALL_LAG: u64 = 16 << 20;
 
 /// The servers of a RocketMQ release.
-pub struct RocketmqMembers {
+pub(crate) struct RocketmqMembers {
     pub desired: DesiredRelease,
     pub servers: RocketmqAdapter,
     pub copies: LogComparisons,

@@ -29,7 +29,7 @@ use crate::output::log::{self, note};
 use crate::output::response::print;
 
 /// The release, unless the name servers are given by address.
-pub type TargetRelease<'a> = Option<(&'a UserKubernetesClient, &'a ReleaseRef)>;
+pub(crate) type TargetRelease<'a> = Option<(&'a UserKubernetesClient, &'a ReleaseRef)>;
 
 /// The resend yields the lease to an upgrade, because that upgrade may repair the brokers.
 const TASK: TaskOptions = TaskOptions {
@@ -43,7 +43,7 @@ const TIMEOUTS: Timeouts = Timeouts {
     call: Duration::from_secs(10),
 };
 
-pub async fn find(
+pub(crate) async fn find(
     brokers: &dyn BrokerTransport,
     mut scope: QueryScope,
     find: &arguments::FindArguments,
@@ -68,7 +68,7 @@ pub async fn find(
     )
 }
 
-pub async fn dead_letters(
+pub(crate) async fn dead_letters(
     brokers: &dyn BrokerTransport,
     scope: &QueryScope,
     list: &arguments::DeadLettersArguments,
@@ -83,7 +83,7 @@ pub async fn dead_letters(
     print(&found.await, list.common.output)
 }
 
-pub async fn resend(
+pub(crate) async fn resend(
     brokers: &dyn BrokerTransport,
     scope: &QueryScope,
     resend: &arguments::ResendArguments,
@@ -115,7 +115,7 @@ pub async fn resend(
         .await
 }
 
-pub async fn reset(
+pub(crate) async fn reset(
     brokers: &dyn BrokerTransport,
     mut scope: QueryScope,
     reset: &arguments::ResetOffsetArguments,
@@ -180,7 +180,7 @@ fn same_servers(common: &CommonOptions, release: TargetRelease<'_>) -> String {
 }
 
 /// Runs a resend under the release's lease.
-pub fn resend_in_job(source: &JobInput, request: &str) -> Result<(), Failure> {
+pub(crate) fn resend_in_job(source: &JobInput, request: &str) -> Result<(), Failure> {
     let resend = Resend::from_request(request).map_err(mismatch)?;
     let settings = ReleaseSettings::read(&source.desired)?;
     let file = settings.file.typed::<Values>()?;

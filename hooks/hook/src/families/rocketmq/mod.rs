@@ -2,7 +2,7 @@
 
 mod adapter;
 mod arguments;
-pub mod backup;
+pub(crate) mod backup;
 mod check;
 mod copies;
 mod counts;
@@ -15,14 +15,14 @@ mod preflight;
 mod queries;
 mod release;
 mod renewal;
-pub mod restore;
+pub(crate) mod restore;
 mod scripts;
 mod service_address;
-pub mod store;
+pub(crate) mod store;
 mod tables;
 mod tls;
 mod users;
-pub mod wanted;
+pub(crate) mod wanted;
 
 use clap::Subcommand;
 use midships_model::{rocketmq, rocketmq_topic_transfer};
@@ -35,7 +35,7 @@ use crate::input::arguments::JobInput;
 use crate::output::exit::Exit;
 
 /// The RocketMQ entry in the registry of product families.
-pub const FAMILY: ProductFamily = ProductFamily {
+pub(crate) const FAMILY: ProductFamily = ProductFamily {
     charts: &[
         Chart {
             discard_fields: &[
@@ -72,7 +72,7 @@ pub const FAMILY: ProductFamily = ProductFamily {
 
 /// The RocketMQ subcommands.
 #[derive(Debug, Subcommand)]
-pub enum RocketmqCommand {
+pub(crate) enum RocketmqCommand {
     /// Send a test message to each RocketMQ master and read it back (used by `helm test`).
     #[command(hide = true)]
     Check(JobInput),

@@ -24,7 +24,7 @@ const TIMEOUTS: Timeouts = Timeouts {
 };
 
 /// Runs a query and prints the response.
-pub fn ask(arguments: &RocketmqArguments) -> Exit {
+pub(crate) fn ask(arguments: &RocketmqArguments) -> Exit {
     let CommonOptions {
         release,
         namespace,

@@ -43,7 +43,7 @@ use crate::kubernetes::connection::{block_on, with_client};
 use crate::output::failure::Failure;
 
 /// The user's access control Secret, if the values name one.
-pub fn secret(values: &Value) -> Option<SecretReference> {
+pub(crate) fn secret(values: &Value) -> Option<SecretReference> {
     let name = ReleaseValues::of(values).access_control().secret_name();
     (!name.is_empty()).then(|| {
         SecretReference::new("accessControl.secretName", name)

@@ -26,7 +26,7 @@ const ANNOTATION: &str = "midships/certificate";
 const RELOAD: SignedDuration = SignedDuration::from_mins(5);
 
 /// Starts a rolling update of each workload whose servers present another certificate than `directory` has.
-pub async fn restart_stale(
+pub(crate) async fn restart_stale(
     client: &Client,
     desired: &DesiredRelease,
     has_proxy: bool,

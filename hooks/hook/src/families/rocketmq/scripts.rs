@@ -18,7 +18,7 @@ use crate::output::log::{self, format_problem};
 
 /// The options of `encrypted`, which select the brokers whose certificates are awaited.
 #[derive(Args, Debug)]
-pub struct AwaitTlsArguments {
+pub(crate) struct AwaitTlsArguments {
     /// The name servers that list the brokers
     #[arg(value_delimiter = ';', value_parser = address, required = true, value_name = "HOST:PORT[;HOST:PORT]")]
     pub name_servers: Vec<String>,
@@ -35,7 +35,7 @@ pub struct AwaitTlsArguments {
 
 /// The options of `send`, which describe the request that a pod script sends.
 #[derive(Args, Debug)]
-pub struct SendArguments {
+pub(crate) struct SendArguments {
     /// Server address
     #[arg(value_name = "HOST:PORT", value_parser = address)]
     pub address: String,
@@ -58,7 +58,7 @@ pub struct SendArguments {
 
 /// The RocketMQ request codes that pod scripts may send.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
-pub enum RequestCode {
+pub(crate) enum RequestCode {
     /// Make a broker read-only
     #[value(name = "25")]
     Close,
@@ -100,7 +100,7 @@ const LOOK: Duration = Duration::from_secs(2);
 const HEADER: usize = 8;
 
 /// Sends a request, and prints the header and body of the response regardless of its code.
-pub fn send(arguments: &SendArguments) -> Exit {
+pub(crate) fn send(arguments: &SendArguments) -> Exit {
     let request = request(arguments);
     with_client(
         &arguments.access,
@@ -121,7 +121,7 @@ pub fn send(arguments: &SendArguments) -> Exit {
 
 /// Waits until all registered brokers present trusted certificates. Unreachable brokers are
 /// skipped.
-pub fn encrypted(arguments: &AwaitTlsArguments) -> Exit {
+pub(crate) fn encrypted(arguments: &AwaitTlsArguments) -> Exit {
     with_client(&arguments.access, false, async |client| {
         let end = Instant::now() + Duration::from_secs(arguments.seconds);
         let (mut known, mut said) = (BTreeSet::new(), None);

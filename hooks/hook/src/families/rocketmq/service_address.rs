@@ -19,7 +19,7 @@ const POLLS: u32 = 25;
 
 /// The options of `service-address`.
 #[derive(Args, Debug)]
-pub struct ServiceAddressArguments {
+pub(crate) struct ServiceAddressArguments {
     /// Name of a Service in the pod's namespace
     service: String,
     /// File to write the address to
@@ -28,7 +28,7 @@ pub struct ServiceAddressArguments {
 
 impl ServiceAddressArguments {
     /// Waits for the address and writes it.
-    pub fn run(&self) -> Exit {
+    pub(crate) fn run(&self) -> Exit {
         let written = connection::runtime().and_then(|runtime| {
             runtime
                 .block_on(self.write())

@@ -46,7 +46,7 @@ enum Task {
 
 /// The options of `tables`.
 #[derive(Args, Debug)]
-pub struct TablesArguments {
+pub(crate) struct TablesArguments {
     task: Task,
     /// The other brokers of the group
     #[arg(value_name = "HOST:PORT")]
@@ -65,7 +65,7 @@ pub struct TablesArguments {
 }
 
 impl TablesArguments {
-    pub fn run(&self) -> Exit {
+    pub(crate) fn run(&self) -> Exit {
         with_client(&self.access, self.only_tls, async |client| {
             match self.task {
                 Task::HandOver => self.hand_over(client).await,

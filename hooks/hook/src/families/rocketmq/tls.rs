@@ -28,7 +28,7 @@ const ENFORCED: &str = "tls.enforced";
 /// # Errors
 ///
 /// Fails if `ca.crt` is missing or has no certificates.
-pub fn encryption(
+pub(crate) fn encryption(
     directory: Option<&Path>,
     is_required: bool,
 ) -> Result<Option<TlsSettings>, Problem> {
@@ -47,7 +47,7 @@ pub fn encryption(
 /// # Errors
 ///
 /// Fails with a problem that names the invalid key of the Secret.
-pub fn check_secret(directory: &Path) -> Result<(), Problem> {
+pub(crate) fn check_secret(directory: &Path) -> Result<(), Problem> {
     ServerCertificate::read(directory)?;
     let key = private_key(directory)?;
     if !matches!(key, PrivateKeyDer::Pkcs8(_)) {
@@ -93,7 +93,11 @@ enum TlsMode {
 
 /// Returns a problem if the TLS settings prevent, or would prevent, connections to a server.
 /// Servers that do not respond are ignored.
-pub async fn refusal(client: &Client, wanted: &DesiredRelease, is_before: bool) -> Option<Problem> {
+pub(crate) async fn refusal(
+    client: &Client,
+    wanted: &DesiredRelease,
+    is_before: bool,
+) -> Option<Problem> {
     let mode = match (wanted.speaks_tls(), wanted.requires_tls()) {
         (false, _) => TlsMode::Plain,
         (true, false) => TlsMode::Permissive,

@@ -48,7 +48,7 @@ fn secret_key(user: &DeclaredUser) -> Option<String> {
 }
 
 /// The declared users of a release whose brokers store users.
-pub struct DeclaredUsers {
+pub(crate) struct DeclaredUsers {
     declaration: users::DeclaredUsers,
     servers: RocketmqAdapter,
     brokers: Vec<Broker>,
@@ -59,7 +59,7 @@ pub struct DeclaredUsers {
 impl DeclaredUsers {
     /// Reads the declared users. It skips a user that has no secret key, or that the
     /// administrator's Secret also defines. [`Self::check`] and [`Self::apply`] report such a user.
-    pub fn read(
+    pub(crate) fn read(
         file: &ClusterValues,
         servers: &RocketmqAdapter,
         context: &RunContext<'_>,
@@ -122,7 +122,7 @@ impl DeclaredUsers {
     }
 
     /// Before the apply, refuses a user that could not be applied. A broker that is down is checked afterward.
-    pub async fn check(&self) -> Result<(), Problem> {
+    pub(crate) async fn check(&self) -> Result<(), Problem> {
         self.fault.clone().map_or(Ok(()), Err)?;
         let administrator = self.servers.credentials().filter(|_| self.are_declared());
         for (administrator, broker) in administrator.into_iter().cycle().zip(&self.brokers) {
@@ -135,7 +135,7 @@ impl DeclaredUsers {
     }
 
     /// Whether the values declare any users.
-    pub fn are_declared(&self) -> bool {
+    pub(crate) fn are_declared(&self) -> bool {
         !self.declaration.is_empty()
     }
 
@@ -155,7 +155,7 @@ impl DeclaredUsers {
 
     /// Applies the users to each broker once it has started, ignoring failures. A broker that
     /// stores no users yet gets them after its restart.
-    pub async fn offer(&self) {
+    pub(crate) async fn offer(&self) {
         let started = Instant::now();
         for broker in &self.brokers {
             while self.servers.is_master(broker).await.is_err() && started.elapsed() < START {
@@ -171,7 +171,7 @@ impl DeclaredUsers {
 
     /// Applies the users to every broker, and returns the first failure. Self-healing skips the
     /// brokers that are down.
-    pub async fn apply(&self, is_scheduled: bool) -> Result<(), Problem> {
+    pub(crate) async fn apply(&self, is_scheduled: bool) -> Result<(), Problem> {
         let mut result = self.fault.clone().map_or(Ok(()), Err);
         for broker in &self.brokers {
             if !is_scheduled || self.servers.is_master(broker).await.is_ok() {

@@ -9,7 +9,7 @@ use crate::input::desired::{DesiredFile, Error};
 
 /// The validated values of a release of the chart `rocketmq`.
 #[derive(Clone, Debug)]
-pub struct ClusterValues {
+pub(crate) struct ClusterValues {
     /// The typed contents of `desired.json`.
     pub file: rocketmq::Desired,
     /// The values that `desired.json` omits.
@@ -22,7 +22,7 @@ pub struct ClusterValues {
 
 impl ClusterValues {
     /// Validates the values.
-    pub fn read(file: &DesiredFile) -> Result<Self, Error> {
+    pub(crate) fn read(file: &DesiredFile) -> Result<Self, Error> {
         Ok(Self {
             file: file.typed()?,
             manifest: file.rendering.values.clone(),
@@ -32,7 +32,7 @@ impl ClusterValues {
     }
 
     /// The servers and their addresses.
-    pub fn desired(&self) -> midships_operations_rocketmq::DesiredRelease {
+    pub(crate) fn desired(&self) -> midships_operations_rocketmq::DesiredRelease {
         midships_operations_rocketmq::DesiredRelease::named(
             &self.file,
             self.manifest.brokers.naming,
@@ -51,7 +51,7 @@ impl Deref for ClusterValues {
 
 /// The desired state of a release of either RocketMQ chart.
 #[derive(Debug)]
-pub enum DesiredRelease {
+pub(crate) enum DesiredRelease {
     /// A RocketMQ cluster.
     Rocketmq {
         /// The validated values of the cluster.
@@ -63,7 +63,7 @@ pub enum DesiredRelease {
 
 impl DesiredRelease {
     /// Whether connections to the servers use TLS.
-    pub fn speaks_tls(&self) -> bool {
+    pub(crate) fn speaks_tls(&self) -> bool {
         let secret = match self {
             Self::Rocketmq { file } => &file.values.tls.secret_name,
             Self::TopicTransfer(file) => &file.values.tls.secret_name,
@@ -72,7 +72,7 @@ impl DesiredRelease {
     }
 
     /// Whether connections to the servers must never fall back to plaintext.
-    pub fn requires_tls(&self) -> bool {
+    pub(crate) fn requires_tls(&self) -> bool {
         match self {
             Self::Rocketmq { file } => file.values.tls.enforced,
             // If a transfer names a TLS Secret, all its servers must have certificates from the CAs
@@ -83,7 +83,7 @@ impl DesiredRelease {
 
     /// The namespace and the full name of the release. The full name is the prefix of its objects'
     /// names.
-    pub fn place(&self) -> (&str, &str) {
+    pub(crate) fn place(&self) -> (&str, &str) {
         match self {
             Self::Rocketmq { file } => (&file.namespace, &file.full_name),
             Self::TopicTransfer(file) => (&file.namespace, &file.full_name),

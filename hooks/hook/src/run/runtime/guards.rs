@@ -23,7 +23,10 @@ use crate::output::log;
 use crate::run::environment::replacing_owners;
 
 /// Reads the release's Kubernetes objects that `scope` selects.
-pub async fn read(client: &Client, scope: &SnapshotQuery) -> Result<ReleaseObjectSnapshot, Error> {
+pub(crate) async fn read(
+    client: &Client,
+    scope: &SnapshotQuery,
+) -> Result<ReleaseObjectSnapshot, Error> {
     let (selector, mut live) = (
         format!("{CLUSTER_LABEL}={}", scope.cluster),
         ReleaseObjectSnapshot::default(),
@@ -110,7 +113,7 @@ async fn resize(client: &Client, target: &TargetObject) -> Result<(), Error> {
 
 /// Runs the Kubernetes queries and commands of the guards, which are the operations that protect a
 /// release's objects.
-pub struct GuardKubernetesClient;
+pub(crate) struct GuardKubernetesClient;
 
 impl Adapter for GuardKubernetesClient {
     type Query = SnapshotQuery;

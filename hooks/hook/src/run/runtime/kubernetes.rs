@@ -28,7 +28,7 @@ use crate::run::environment::Kubernetes;
 const EXEC_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// The [`Kubernetes`] API access and the environment of a real hook Job.
-pub struct JobRuntime {
+pub(crate) struct JobRuntime {
     pub(super) clock: Clock,
     pub(super) namespace: String,
     pub(super) full_name: String,

@@ -20,7 +20,7 @@ use midships_operations_members::{MemberOperation, MemberStep, ReplicationGroup}
 use serde_json::Value;
 
 use self::guards::GuardKubernetesClient;
-pub use self::kubernetes::JobRuntime;
+pub(crate) use self::kubernetes::JobRuntime;
 use super::environment::{DataInspection, Environment};
 use crate::engine::execution::PhaseExecution;
 use crate::engine::log_saver::LogSaver;
@@ -41,7 +41,11 @@ use crate::{backup, families};
 
 impl JobRuntime {
     /// Creates the runtime without contacting the API server.
-    pub fn new(clock: Clock, desired: &DesiredRelease<Value>, access: &SecretMounts) -> Self {
+    pub(crate) fn new(
+        clock: Clock,
+        desired: &DesiredRelease<Value>,
+        access: &SecretMounts,
+    ) -> Self {
         Self {
             clock,
             namespace: desired.namespace.clone(),
@@ -52,7 +56,7 @@ impl JobRuntime {
     }
 
     /// Ends the run's hold on the lease. Call it also after a failure.
-    pub fn release_lease(&self, has_succeeded: bool) {
+    pub(crate) fn release_lease(&self, has_succeeded: bool) {
         if let Some(tenure) = self.tenure.get() {
             tenure.end(has_succeeded);
         }

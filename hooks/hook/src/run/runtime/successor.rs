@@ -17,7 +17,7 @@ const WITHOUT_POD: Duration = Duration::from_secs(10);
 impl JobRuntime {
     /// Waits for the pre-upgrade Job, and returns its creation time if it was refused. This Job
     /// must then continue, because no other Job finishes the work.
-    pub fn await_refusal(&self) -> Option<u64> {
+    pub(crate) fn await_refusal(&self) -> Option<u64> {
         let tenure = self.tenure.get()?;
         let own = (tenure.succession()).filter(|job| job.trigger != JobTrigger::Schedule)?;
         let (name, mut had_pod) = (format!("{}-before", self.full_name), Instant::now());

@@ -21,7 +21,7 @@ const POLL: Duration = Duration::from_secs(2);
 const POLLS_PER_LINE: u32 = 15;
 
 /// Waits for the lease. Self-healing takes it only when it has work, so that it writes nothing to a healthy release.
-pub fn take(
+pub(crate) fn take(
     tenure: &LeaseKeeper,
     (namespace, full_name): (&str, &str),
     requested: &RequestedAction,

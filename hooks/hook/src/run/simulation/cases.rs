@@ -7,13 +7,13 @@ use midships_engine::harness::seed;
 /// Runs named test cases without stopping at a panic, and at the end fails with the names of the
 /// cases that have panicked.
 #[derive(Default)]
-pub struct TestCaseRunner {
+pub(crate) struct TestCaseRunner {
     count: usize,
     failed: Vec<String>,
 }
 
 impl TestCaseRunner {
-    pub fn run<T: Default>(&mut self, name: &str, case: impl FnOnce() -> T) -> T {
+    pub(crate) fn run<T: Default>(&mut self, name: &str, case: impl FnOnce() -> T) -> T {
         self.count += 1;
         catch_unwind(AssertUnwindSafe(case)).unwrap_or_else(|_| {
             eprintln!("failed case: {name}");
@@ -22,7 +22,7 @@ impl TestCaseRunner {
         })
     }
 
-    pub fn finish(self, least: usize) {
+    pub(crate) fn finish(self, least: usize) {
         assert!(
             self.failed.is_empty(),
             "MIDSHIPS_SAMPLE={}: {:#?}",

@@ -21,7 +21,7 @@ use super::world::{StepSimulator, server};
 use crate::kubernetes::lookup::COPIES_JOURNAL;
 
 /// The desired state of the simulated RocketMQ release: two broker groups with one replica each.
-pub static BROKERS: LazyLock<DesiredRelease> = LazyLock::new(|| {
+pub(crate) static BROKERS: LazyLock<DesiredRelease> = LazyLock::new(|| {
     let mut document = crate::input::desired::tests::document();
     (
         document["fullName"],
@@ -33,7 +33,7 @@ pub static BROKERS: LazyLock<DesiredRelease> = LazyLock::new(|| {
     }
 });
 
-pub struct ReplicaRepairSimulator;
+pub(crate) struct ReplicaRepairSimulator;
 
 fn responding<'a>(
     servers: &'a mut SimulatedServers,

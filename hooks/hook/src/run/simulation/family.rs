@@ -34,7 +34,7 @@ use crate::output::failure::Failure;
 use crate::run::consent;
 
 #[derive(Clone)]
-pub struct SimulatedFamily {
+pub(crate) struct SimulatedFamily {
     process: Rc<SimulatedJobPod>,
     values: Value,
     scope: OperationScope,
@@ -42,7 +42,7 @@ pub struct SimulatedFamily {
 }
 
 impl SimulatedFamily {
-    pub fn new(process: &Rc<SimulatedJobPod>, file: &DesiredFile) -> Self {
+    pub(crate) fn new(process: &Rc<SimulatedJobPod>, file: &DesiredFile) -> Self {
         Self {
             process: process.clone(),
             values: file.values().clone(),

@@ -100,7 +100,7 @@ impl SimulatedRelease {
     }
 
     /// Runs a Job, with a retry if its pod is killed.
-    pub fn job(
+    pub(crate) fn job(
         self: &Rc<Self>,
         ask: &JobRequest,
         trigger: JobTrigger,
@@ -137,7 +137,7 @@ impl SimulatedRelease {
 
     /// Called before each stage. Starts the concurrent run that the test has scheduled if it is
     /// due, or retries it if it is waiting.
-    pub fn reach_stage(self: &Rc<Self>) {
+    pub(crate) fn reach_stage(self: &Rc<Self>) {
         let other = match self.other.replace(ConcurrentRun::None) {
             ConcurrentRun::Due(stage @ 1.., ask) => ConcurrentRun::Due(stage - 1, ask),
             // A pre-upgrade Job waits for the lease. Record that it exists, so that the run which
@@ -214,7 +214,7 @@ impl SimulatedRelease {
     }
 
     /// Runs a request to its end, and then checks the state in which it leaves the servers.
-    pub fn run(self: &Rc<Self>, ask: &JobRequest) -> JobOutcome {
+    pub(crate) fn run(self: &Rc<Self>, ask: &JobRequest) -> JobOutcome {
         let was_doomed = self
             .servers()
             .all
@@ -244,7 +244,7 @@ impl SimulatedRelease {
     }
 
     /// Leaves an unfinished plan in the journal, by interrupting an operation that waits for a pod.
-    pub fn leave_plan_open(self: &Rc<Self>) {
+    pub(crate) fn leave_plan_open(self: &Rc<Self>) {
         let process = self.process("helm", JobTrigger::PostUpgrade, true);
         let mut world = SimulatedWorld::<MemberSimulator>::new(&process);
         world.section = MAIN;

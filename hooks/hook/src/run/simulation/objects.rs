@@ -18,13 +18,13 @@ use super::servers::{PodState, SimulatedServer, SimulatedServers};
 use crate::input::desired::DesiredFile;
 
 /// The field whose change replaces every volume.
-pub const CLASS: &str = "/persistence/storage/className";
+pub(crate) const CLASS: &str = "/persistence/storage/className";
 
-pub fn parse<K: DeserializeOwned>(object: Value) -> K {
+pub(crate) fn parse<K: DeserializeOwned>(object: Value) -> K {
     serde_json::from_value(object).unwrap()
 }
 
-pub fn forbidden(object: &str, message: &str) -> Error {
+pub(crate) fn forbidden(object: &str, message: &str) -> Error {
     Error::Refused {
         object: object.to_owned(),
         code: 403,
@@ -35,7 +35,7 @@ pub fn forbidden(object: &str, message: &str) -> Error {
 
 /// The hook's input in one Helm revision, as the chart would render it.
 #[derive(Clone, Debug)]
-pub struct HelmRevision {
+pub(crate) struct HelmRevision {
     pub chart: &'static str,
     pub values: Value,
     /// The values in `manifest.json`, which has the fields that `desired.json` omits, by dotted
@@ -61,7 +61,7 @@ impl HelmRevision {
             .into()
     }
 
-    pub fn file(&self) -> DesiredFile {
+    pub(crate) fn file(&self) -> DesiredFile {
         DesiredFile::applied("r-after", &self.data())
             .unwrap()
             .unwrap()
@@ -69,7 +69,7 @@ impl HelmRevision {
 }
 
 #[derive(Default)]
-pub struct SimulatedObjects {
+pub(crate) struct SimulatedObjects {
     /// The StatefulSets, their pods and PVCs, and the Jobs that the guards delete.
     pub live: ReleaseObjectSnapshot,
     /// All objects that are not in `live`, by kind and name.
@@ -128,18 +128,18 @@ fn current<'a, K: ObjectMetadataAccess>(
 
 impl SimulatedObjects {
     /// Adds or replaces an object. Its name is also its UID.
-    pub fn store(&mut self, kind: &str, name: &str, mut object: Value) {
+    pub(crate) fn store(&mut self, kind: &str, name: &str, mut object: Value) {
         (object["metadata"]["name"], object["metadata"]["uid"]) = (json!(name), json!(name));
         self.stored
             .insert((kind.to_owned(), name.to_owned()), object);
     }
 
-    pub fn find(&self, kind: &str, name: &str) -> Option<&Value> {
+    pub(crate) fn find(&self, kind: &str, name: &str) -> Option<&Value> {
         self.stored.get(&(kind.to_owned(), name.to_owned()))
     }
 
     /// Simulates admission control for a new object of this kind.
-    pub fn admit(&self, kind: &str) -> Result<(), Error> {
+    pub(crate) fn admit(&self, kind: &str) -> Result<(), Error> {
         self.denied
             .get(kind)
             .map_or(Ok(()), |message| Err(forbidden(kind, message)))
@@ -147,7 +147,7 @@ impl SimulatedObjects {
 
     /// Simulates the dry run of a replacement pod or PVC, and returns the problem if admission
     /// denies it.
-    pub fn refusal<K: k8s_openapi::Resource>(
+    pub(crate) fn refusal<K: k8s_openapi::Resource>(
         &self,
         successor: Option<ReplacementObject<K>>,
     ) -> Option<Problem> {
@@ -155,16 +155,16 @@ impl SimulatedObjects {
     }
 
     /// Applies only the hook's ConfigMap.
-    pub fn store_input(&mut self, revision: &HelmRevision) {
+    pub(crate) fn store_input(&mut self, revision: &HelmRevision) {
         self.store("ConfigMap", "r-after", json!({"data": revision.data()}));
     }
 
-    pub fn remove_servers(&mut self) {
+    pub(crate) fn remove_servers(&mut self) {
         (self.live, self.runs_servers) = (ReleaseObjectSnapshot::default(), false);
     }
 
     /// Applies a revision, with one StatefulSet for each group.
-    pub fn apply(&mut self, revision: &HelmRevision, groups: usize, size: usize) {
+    pub(crate) fn apply(&mut self, revision: &HelmRevision, groups: usize, size: usize) {
         self.store_input(revision);
         for name in ["r-journal", "r-operations"] {
             self.store("ConfigMap", name, json!({}));
@@ -189,7 +189,7 @@ impl SimulatedObjects {
 
     /// Updates the pods and PVCs from the simulated servers, as the Kubernetes controllers and the
     /// kubelet would.
-    pub fn follow(&mut self, servers: &SimulatedServers) {
+    pub(crate) fn follow(&mut self, servers: &SimulatedServers) {
         for server in servers.all.iter().filter(|_| self.runs_servers) {
             let (name, uid) = (&server.name, server.pod_uid());
             let pod = current(&mut self.live.pods, (name, &uid), || {
@@ -223,7 +223,7 @@ impl SimulatedObjects {
 
     /// Performs a command of a guard operation. Slow deletions and accepted in-place resizes are
     /// not simulated, because the guards' own test harness covers them.
-    pub fn perform(&mut self, command: &Command) {
+    pub(crate) fn perform(&mut self, command: &Command) {
         match command {
             Command::Delete(job) => self.live.jobs.retain(|it| it.uid() != job.uid),
             Command::Orphan(set) => self.live.sets.retain(|it| it.uid() != set.uid),

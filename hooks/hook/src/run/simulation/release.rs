@@ -18,7 +18,7 @@ use crate::run::triggers::Stage;
 
 /// The health of a simulated release at the start of a case.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum InitialState {
+pub(crate) enum InitialState {
     Healthy,
     ReplicaDown,
     MasterDown,
@@ -40,7 +40,7 @@ pub enum InitialState {
     ControllersLost,
 }
 
-pub const STATES: [InitialState; 19] = [
+pub(crate) const STATES: [InitialState; 19] = [
     InitialState::Healthy,
     InitialState::ReplicaDown,
     InitialState::MasterDown,
@@ -64,7 +64,7 @@ pub const STATES: [InitialState; 19] = [
 
 /// A request from a user or the schedule, which starts a Job.
 #[derive(Clone, Debug)]
-pub enum JobRequest {
+pub(crate) enum JobRequest {
     Action(Action),
     /// The rebuild of a pod, and whether the loss of its data is accepted.
     Rebuild(String, bool),
@@ -77,7 +77,7 @@ pub enum JobRequest {
 }
 
 #[derive(Debug)]
-pub enum JobOutcome {
+pub(crate) enum JobOutcome {
     Done,
     Failed(Problem),
     /// The Job was deleted, or has given up the lease to another Job.
@@ -86,7 +86,7 @@ pub enum JobOutcome {
     Waiting,
 }
 
-pub struct FamilyLayout {
+pub(crate) struct FamilyLayout {
     pub name: &'static str,
     pub chart: &'static str,
     pub kind: GroupKind,
@@ -114,7 +114,7 @@ const fn family(
     }
 }
 
-pub const FAMILIES: [FamilyLayout; 7] = [
+pub(crate) const FAMILIES: [FamilyLayout; 7] = [
     family("Redis", "redis", GroupKind::Fixed, 1, 1),
     family("Sentinel", "redis-sentinel", GroupKind::Monitored, 1, 3),
     family(
@@ -144,7 +144,7 @@ pub const FAMILIES: [FamilyLayout; 7] = [
 
 /// An event that interrupts a Job after it has made a given number of simulated calls.
 #[derive(Clone, Debug)]
-pub enum JobInterruption {
+pub(crate) enum JobInterruption {
     /// The Job's process ends at once, and the Job retries.
     Kill,
     /// The Job is deleted, and may clean up.
@@ -156,14 +156,14 @@ pub enum JobInterruption {
 }
 
 /// The state of a second run, which a test starts when the first run reaches a given stage.
-pub enum ConcurrentRun {
+pub(crate) enum ConcurrentRun {
     None,
     Due(usize, JobRequest),
     Waiting(JobRequest),
     Ended(JobOutcome),
 }
 
-pub struct SimulatedRelease {
+pub(crate) struct SimulatedRelease {
     pub family: &'static FamilyLayout,
     servers: RefCell<SimulatedServers>,
     objects: RefCell<SimulatedObjects>,
@@ -211,7 +211,7 @@ impl SimulatedRelease {
     /// Creates an installed release in `state`. Returns `None` if that state cannot occur in the
     /// family. `leftover` is the JSON pointer of a `discard…` field that an earlier upgrade has
     /// left on.
-    pub fn new(
+    pub(crate) fn new(
         family: &'static FamilyLayout,
         state: InitialState,
         leftover: Option<&str>,
@@ -281,7 +281,7 @@ impl SimulatedRelease {
         Some(release)
     }
 
-    pub fn enter(self: &Rc<Self>, state: InitialState) -> Option<()> {
+    pub(crate) fn enter(self: &Rc<Self>, state: InitialState) -> Option<()> {
         if state == InitialState::PlanOpen {
             self.leave_plan_open();
         }
@@ -377,33 +377,33 @@ impl SimulatedRelease {
         Some(())
     }
 
-    pub fn servers(&self) -> RefMut<'_, SimulatedServers> {
+    pub(crate) fn servers(&self) -> RefMut<'_, SimulatedServers> {
         self.servers.borrow_mut()
     }
 
     /// The objects, as they are now.
-    pub fn objects(&self) -> RefMut<'_, SimulatedObjects> {
+    pub(crate) fn objects(&self) -> RefMut<'_, SimulatedObjects> {
         let mut objects = self.objects.borrow_mut();
         objects.follow(&self.servers.borrow());
         objects
     }
 
-    pub fn denies_anything(&self) -> bool {
+    pub(crate) fn denies_anything(&self) -> bool {
         !self.objects.borrow().denied.is_empty()
     }
 
-    pub fn is_fenced(&self) -> bool {
+    pub(crate) fn is_fenced(&self) -> bool {
         let members = self.servers().observe("g0").members;
         members.iter().any(|member| member.fenced_until.is_some())
     }
 
-    pub fn apply(&self, revision: &HelmRevision) {
+    pub(crate) fn apply(&self, revision: &HelmRevision) {
         self.objects()
             .apply(revision, self.family.groups, self.family.size);
         self.applied.replace(revision.clone());
     }
 
-    pub fn journal(&self, section: &str) -> StoredJournal {
+    pub(crate) fn journal(&self, section: &str) -> StoredJournal {
         self.journal
             .borrow()
             .get(section)
@@ -411,7 +411,7 @@ impl SimulatedRelease {
             .unwrap_or_default()
     }
 
-    pub fn mark(&self, key: &str) -> Option<String> {
+    pub(crate) fn mark(&self, key: &str) -> Option<String> {
         self.marks
             .borrow()
             .get(key)
@@ -419,28 +419,28 @@ impl SimulatedRelease {
             .cloned()
     }
 
-    pub fn set_mark(&self, key: &str, value: &str) {
+    pub(crate) fn set_mark(&self, key: &str, value: &str) {
         self.marks
             .borrow_mut()
             .insert(key.to_owned(), value.to_owned());
     }
 
-    pub fn record(&self, text: impl Into<String>) {
+    pub(crate) fn record(&self, text: impl Into<String>) {
         self.trace.borrow_mut().push(text.into());
     }
 
-    pub fn has_recorded(&self, text: &str) -> bool {
+    pub(crate) fn has_recorded(&self, text: &str) -> bool {
         self.trace.borrow().iter().any(|line| line.contains(text))
     }
 
     /// Makes the simulated family's method with this name fail.
-    pub fn object_to(&self, method: &'static str) {
+    pub(crate) fn object_to(&self, method: &'static str) {
         self.objection.set(method);
     }
 
     /// Records a call to a method of the simulated family. Fails if [`Self::object_to`] has named
     /// that method.
-    pub fn call(&self, method: &str) -> Result<(), Problem> {
+    pub(crate) fn call(&self, method: &str) -> Result<(), Problem> {
         self.record(method);
         if self.objection.get() == method {
             return Err(Problem::new(method, "it objects", "change the values"));
@@ -449,7 +449,7 @@ impl SimulatedRelease {
     }
 
     /// Lets time pass. The servers act once per second.
-    pub fn pass(&self, milliseconds: u64) {
+    pub(crate) fn pass(&self, milliseconds: u64) {
         let (before, mut servers) = (self.clock.get(), self.servers());
         self.clock.set(before + milliseconds);
         if before / 1000 < self.clock.get() / 1000 {
@@ -462,21 +462,21 @@ impl SimulatedRelease {
 
     /// Whether the test may follow the advice of one more refusal. The limit ends the test if
     /// refusals point to each other in a cycle.
-    pub fn go_deeper(&self) -> bool {
+    pub(crate) fn go_deeper(&self) -> bool {
         self.ways_out.replace(self.ways_out.get() + 1) < 20
     }
 
-    pub fn kill_after(&self, requests: usize) {
+    pub(crate) fn kill_after(&self, requests: usize) {
         self.accident
             .replace(Some((requests, JobInterruption::Kill)));
     }
 
-    pub fn terminate_after(&self, requests: usize) {
+    pub(crate) fn terminate_after(&self, requests: usize) {
         self.accident
             .replace(Some((requests, JobInterruption::Terminate)));
     }
 
-    pub fn fail_after(&self, requests: usize, server: usize) {
+    pub(crate) fn fail_after(&self, requests: usize, server: usize) {
         self.accident.replace(Some((
             requests,
             JobInterruption::Fail(format!("g0-{server}")),
@@ -484,13 +484,13 @@ impl SimulatedRelease {
     }
 
     /// Starts `ask` before the stage with this number. Helm's apply counts as a stage.
-    pub fn start_at(&self, stage: usize, ask: JobRequest) {
+    pub(crate) fn start_at(&self, stage: usize, ask: JobRequest) {
         self.other.replace(ConcurrentRun::Due(stage, ask));
     }
 
     /// Lets the concurrent second run finish, and returns its outcome. Returns `None` if it never
     /// started.
-    pub fn finish_other(self: &Rc<Self>) -> Option<JobOutcome> {
+    pub(crate) fn finish_other(self: &Rc<Self>) -> Option<JobOutcome> {
         match self.other.replace(ConcurrentRun::None) {
             ConcurrentRun::None | ConcurrentRun::Due(..) => None,
             ConcurrentRun::Waiting(ask) => Some(self.run(&ask)),
@@ -498,7 +498,7 @@ impl SimulatedRelease {
         }
     }
 
-    pub fn skip_next_post_upgrade(&self) {
+    pub(crate) fn skip_next_post_upgrade(&self) {
         self.skips_post_upgrade.set(true);
     }
 }

@@ -14,7 +14,7 @@ use midships_operations_members::{
 use midships_operations_rocketmq::copies::vocabulary::BrokerVolumeState;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum PodState {
+pub(crate) enum PodState {
     Running,
     Crashing,
     /// The pod's node has stopped reporting its status.
@@ -26,7 +26,7 @@ pub enum PodState {
 
 #[derive(Clone, Debug)]
 #[allow(clippy::struct_excessive_bools, reason = "they change independently")]
-pub struct SimulatedServer {
+pub(crate) struct SimulatedServer {
     pub name: String,
     pub group: usize,
     pub pod: PodState,
@@ -55,7 +55,7 @@ pub struct SimulatedServer {
 }
 
 #[derive(Debug)]
-pub struct SimulatedServers {
+pub(crate) struct SimulatedServers {
     pub kind: GroupKind,
     pub all: Vec<SimulatedServer>,
     /// The writes that must stay on some volume.
@@ -72,7 +72,7 @@ pub struct SimulatedServers {
     now: Moment,
 }
 
-pub fn declined(why: &str) -> RequestFailure {
+pub(crate) fn declined(why: &str) -> RequestFailure {
     RequestFailure {
         object: "the simulation".to_owned(),
         why: why.to_owned(),
@@ -80,15 +80,15 @@ pub fn declined(why: &str) -> RequestFailure {
 }
 
 impl SimulatedServer {
-    pub fn responds(&self) -> bool {
+    pub(crate) fn responds(&self) -> bool {
         self.pod == PodState::Running && !self.is_blank && self.volume.held.is_none()
     }
 
-    pub fn claim(&self) -> String {
+    pub(crate) fn claim(&self) -> String {
         format!("data-{}.{}", self.name, self.volumes)
     }
 
-    pub fn pod_uid(&self) -> String {
+    pub(crate) fn pod_uid(&self) -> String {
         format!("{}.{}", self.name, self.pods)
     }
 
@@ -100,7 +100,7 @@ impl SimulatedServer {
                 .is_none_or(|(until, lasts)| until < now && !lasts)
     }
 
-    pub fn lose_volume(&mut self) {
+    pub(crate) fn lose_volume(&mut self) {
         (self.log, self.is_blank, self.is_claim_deleted) = (Vec::new(), true, false);
         (self.log_start, self.volume) = (0, BrokerVolumeState::default());
         self.volume.is_new = true;
@@ -111,7 +111,7 @@ impl SimulatedServer {
 impl SimulatedServers {
     /// Creates `groups` groups of `size` servers, named `g0-0`, `g0-1` and so on. The first server
     /// of each group is its master.
-    pub fn new(kind: GroupKind, groups: usize, size: usize) -> Self {
+    pub(crate) fn new(kind: GroupKind, groups: usize, size: usize) -> Self {
         let server = |(group, index)| SimulatedServer {
             name: format!("g{group}-{index}"),
             group,
@@ -153,14 +153,14 @@ impl SimulatedServers {
         servers
     }
 
-    pub fn get(&mut self, pod: &str) -> &mut SimulatedServer {
+    pub(crate) fn get(&mut self, pod: &str) -> &mut SimulatedServer {
         self.all
             .iter_mut()
             .find(|server| server.name == pod)
             .unwrap()
     }
 
-    pub fn write(&mut self) -> u32 {
+    pub(crate) fn write(&mut self) -> u32 {
         self.next_write += 1;
         self.acknowledged.insert(self.next_write);
         self.next_write
@@ -168,7 +168,7 @@ impl SimulatedServers {
 
     /// Returns the responding master of a group. A standby has none, so its most advanced server
     /// represents the continuous backup, which may hold nothing newer.
-    pub fn master(&self, group: usize) -> Option<&SimulatedServer> {
+    pub(crate) fn master(&self, group: usize) -> Option<&SimulatedServer> {
         let mut responding = self
             .all
             .iter()
@@ -186,7 +186,7 @@ impl SimulatedServers {
 
     /// Advances the simulation by one step, in which each replica copies the writes that its master
     /// had after the previous step.
-    pub fn tick(&mut self, now: Moment) {
+    pub(crate) fn tick(&mut self, now: Moment) {
         self.now = self.now.max(now);
         for index in 0..self.all.len() {
             let (follows, kind) = (self.follows(&self.all[index]), self.kind);
@@ -263,7 +263,7 @@ impl SimulatedServers {
 
     /// Promotes the most advanced server in each group whose master has lost its volume, and in
     /// each quorum group whose leader is down.
-    pub fn elect(&mut self) {
+    pub(crate) fn elect(&mut self) {
         let is_gone = |server: &&SimulatedServer| {
             server.is_master
                 && (server.is_blank || (self.kind == GroupKind::Voters && !server.responds()))
@@ -298,7 +298,7 @@ impl SimulatedServers {
         }
     }
 
-    pub fn groups(&self) -> Vec<ReplicationGroup> {
+    pub(crate) fn groups(&self) -> Vec<ReplicationGroup> {
         let numbers: BTreeSet<_> = self.all.iter().map(|server| server.group).collect();
         let pods = |number| {
             self.all
@@ -323,7 +323,7 @@ impl SimulatedServers {
     }
 
     /// Returns a group as the adapters observe it. A server that does not respond reveals nothing about its data.
-    pub fn observe(&self, name: &str) -> ReplicationGroup {
+    pub(crate) fn observe(&self, name: &str) -> ReplicationGroup {
         let mut group = self
             .groups()
             .into_iter()
@@ -413,7 +413,7 @@ impl SimulatedServers {
         group
     }
 
-    pub fn perform(&mut self, command: &Command) -> Result<(), CommandFault> {
+    pub(crate) fn perform(&mut self, command: &Command) -> Result<(), CommandFault> {
         let refuse = |why| Err(CommandFault::Declined(declined(why)));
         let (kind, lasts) = (self.kind, !self.is_stopping);
         match command {
@@ -469,7 +469,7 @@ impl SimulatedServers {
     }
 
     /// Fails if an acknowledged write is on no volume, unless it was only on a pod whose data the user has given up.
-    pub fn check_writes(&mut self) {
+    pub(crate) fn check_writes(&mut self) {
         let holders = |is_counted: &dyn Fn(&SimulatedServer) -> bool| -> BTreeSet<u32> {
             self.all
                 .iter()
@@ -493,7 +493,7 @@ impl SimulatedServers {
 
     /// Fails if a master still rejects writes at the time `later`, or a failover could choose a pod
     /// whose PVC this run has deleted.
-    pub fn check_settings(&self, later: Moment, was_doomed: bool) {
+    pub(crate) fn check_settings(&self, later: Moment, was_doomed: bool) {
         for server in self
             .all
             .iter()
@@ -517,19 +517,19 @@ impl SimulatedServers {
     }
 
     /// The pods that do not respond.
-    pub fn down(&self) -> impl Iterator<Item = &SimulatedServer> {
+    pub(crate) fn down(&self) -> impl Iterator<Item = &SimulatedServer> {
         self.all.iter().filter(|server| !server.responds())
     }
 
-    pub fn is_serving(&self) -> bool {
+    pub(crate) fn is_serving(&self) -> bool {
         self.master(0).is_some()
     }
 
-    pub fn restart(&mut self, pod: &str) {
+    pub(crate) fn restart(&mut self, pod: &str) {
         self.get(pod).restarted = Some(self.now);
     }
 
-    pub fn stop(&mut self, pod: &str) {
+    pub(crate) fn stop(&mut self, pod: &str) {
         let (now, server) = (self.now, self.get(pod));
         if server.pod == PodState::Running {
             server.stopped = now;
@@ -537,19 +537,19 @@ impl SimulatedServers {
         }
     }
 
-    pub fn is_stranded(&self, pod: &str) -> bool {
+    pub(crate) fn is_stranded(&self, pod: &str) -> bool {
         self.all
             .iter()
             .any(|server| server.name == pod && server.pod == PodState::Stranded)
     }
 
-    pub fn stranded(&self) -> Vec<StrandedPod> {
+    pub(crate) fn stranded(&self) -> Vec<StrandedPod> {
         let lost = self.all.iter().filter(|it| it.pod == PodState::Stranded);
         lost.map(|it| StrandedPod::new(&it.name, &it.claim(), "node", true))
             .collect()
     }
 
-    pub fn fence_nodes(&mut self) {
+    pub(crate) fn fence_nodes(&mut self) {
         for server in self
             .all
             .iter_mut()
@@ -559,13 +559,13 @@ impl SimulatedServers {
         }
     }
 
-    pub fn back_up_and_delete(&mut self, pod: &str) {
+    pub(crate) fn back_up_and_delete(&mut self, pod: &str) {
         self.get(pod).is_claim_deleted = false;
     }
 
     /// Simulates a user's repairs: starts the crashing pods, and relaxes a disruption budget that
     /// allows no eviction. Returns the pods for which `doctor` would advise `rebuild`.
-    pub fn recover(&mut self) -> Vec<String> {
+    pub(crate) fn recover(&mut self) -> Vec<String> {
         let mut has_helped = !std::mem::replace(&mut self.has_budget, true);
         for server in self
             .all

@@ -29,10 +29,10 @@ use crate::kubernetes::lookup::{GUARD_JOURNAL, RESTORE_JOURNAL};
 use crate::output::failure::Failure;
 
 /// The journal section of the families' own operations.
-pub const MAIN: &str = "";
+pub(crate) const MAIN: &str = "";
 
 /// One pod of a simulated Job, in which the hook runs.
-pub struct SimulatedJobPod {
+pub(crate) struct SimulatedJobPod {
     pub release: Rc<SimulatedRelease>,
     pub job: String,
     pub identity: String,
@@ -46,17 +46,17 @@ pub struct SimulatedJobPod {
 }
 
 impl SimulatedJobPod {
-    pub fn marks(&self) -> UpgradeStateInLease {
+    pub(crate) fn marks(&self) -> UpgradeStateInLease {
         let marks = self.release.marks.borrow();
         UpgradeStateInLease::read(|key| marks.get(key).map(String::as_str))
     }
 
-    pub fn is_outranked(&self) -> bool {
+    pub(crate) fn is_outranked(&self) -> bool {
         self.release.has_pre_upgrade_job.get()
             && self.succession.borrow().trigger != JobTrigger::PreUpgrade
     }
 
-    pub fn write_lease(&self, lease: &LeaseRecord, has_succeeded: bool) -> LeaseRecord {
+    pub(crate) fn write_lease(&self, lease: &LeaseRecord, has_succeeded: bool) -> LeaseRecord {
         let (release, version) = (
             &self.release,
             format!("{}", lease.version.parse::<u64>().unwrap() + 1),
@@ -80,7 +80,7 @@ impl SimulatedJobPod {
 
     /// Advances the simulated time. After 200 pauses, each lasts at least `longest` milliseconds,
     /// so that timeouts are reached in few iterations.
-    pub fn wait(&self, milliseconds: u64, longest: u64) {
+    pub(crate) fn wait(&self, milliseconds: u64, longest: u64) {
         let is_long = self.pauses.replace(self.pauses.get() + 1) > 200;
         self.release
             .pass(milliseconds.max(if is_long { longest } else { 0 }));
@@ -116,7 +116,7 @@ impl SimulatedJobPod {
 
 /// Simulates the queries and commands of one kind of step, as an adapter performs them in a real
 /// Job.
-pub trait StepSimulator {
+pub(crate) trait StepSimulator {
     type Query;
     type Answer;
     type Command;
@@ -127,7 +127,7 @@ pub trait StepSimulator {
     fn perform(release: &SimulatedRelease, command: &Self::Command) -> Result<(), CommandFault>;
 }
 
-pub struct MemberSimulator;
+pub(crate) struct MemberSimulator;
 
 impl StepSimulator for MemberSimulator {
     type Query = String;
@@ -158,7 +158,7 @@ impl StepSimulator for MemberSimulator {
     }
 }
 
-pub struct GuardSimulator;
+pub(crate) struct GuardSimulator;
 
 impl StepSimulator for GuardSimulator {
     type Query = guards::SnapshotQuery;
@@ -179,15 +179,18 @@ impl StepSimulator for GuardSimulator {
     }
 }
 
-pub struct MasterRestoreSimulator;
+pub(crate) struct MasterRestoreSimulator;
 
-pub fn server<'a>(servers: &'a mut SimulatedServers, broker: &Broker) -> &'a mut SimulatedServer {
+pub(crate) fn server<'a>(
+    servers: &'a mut SimulatedServers,
+    broker: &Broker,
+) -> &'a mut SimulatedServer {
     let group = broker.name.rsplit('-').next().unwrap();
     servers.get(&format!("g{group}-{}", broker.id.unwrap()))
 }
 
 /// The name that the RocketMQ chart gives the pod of a broker.
-pub fn broker_pod(server: &SimulatedServer) -> String {
+pub(crate) fn broker_pod(server: &SimulatedServer) -> String {
     match server.name.rsplit_once('-') {
         Some((_, number)) if !server.is_master => {
             format!("r-broker-{}-replica-{number}-0", server.group)
@@ -251,7 +254,7 @@ impl StepSimulator for MasterRestoreSimulator {
     }
 }
 
-pub fn result(ended: Result<Outcome, Interrupted>) -> Result<(), Failure> {
+pub(crate) fn result(ended: Result<Outcome, Interrupted>) -> Result<(), Failure> {
     match ended {
         Ok(Outcome::Done { .. }) => Ok(()),
         Ok(outcome) => Err(Failure::Ended(outcome, Vec::new())),
@@ -259,7 +262,7 @@ pub fn result(ended: Result<Outcome, Interrupted>) -> Result<(), Failure> {
     }
 }
 
-pub struct SimulatedWorld<'a, V> {
+pub(crate) struct SimulatedWorld<'a, V> {
     pub process: &'a SimulatedJobPod,
     pub section: &'static str,
     /// Whether the stage cleans up after a failure, in which case it does not give up the lease to
@@ -269,7 +272,7 @@ pub struct SimulatedWorld<'a, V> {
 }
 
 impl<'a, V: StepSimulator> SimulatedWorld<'a, V> {
-    pub fn new(process: &'a SimulatedJobPod) -> Self {
+    pub(crate) fn new(process: &'a SimulatedJobPod) -> Self {
         Self {
             process,
             section: V::SECTION,
@@ -278,7 +281,7 @@ impl<'a, V: StepSimulator> SimulatedWorld<'a, V> {
         }
     }
 
-    pub fn run<S>(mut self, operation: &dyn Operation<Step = S>) -> Result<(), Failure>
+    pub(crate) fn run<S>(mut self, operation: &dyn Operation<Step = S>) -> Result<(), Failure>
     where
         S: Step<Query = V::Query, Answer = V::Answer, Command = V::Command>,
     {

@@ -59,7 +59,7 @@ fn is_blank(pod: &Pod, claims: &[PersistentVolumeClaim]) -> bool {
 
 /// Reports the servers without data to a running server. This only ends the servers' wait for them,
 /// so an API error skips the stage and does not fail it.
-pub fn report(run: &JobRun<'_, impl Environment>, cluster: &str) {
+pub(crate) fn report(run: &JobRun<'_, impl Environment>, cluster: &str) {
     let (env, labels) = (run.env, format!("{CLUSTER_LABEL}={cluster}"));
     while run.release.awaits_all_servers() {
         let servers = format!("{labels},midships/component=server");

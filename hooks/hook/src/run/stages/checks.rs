@@ -15,7 +15,10 @@ use crate::run::job::JobRun;
 
 /// Runs the checks that the chart's templates can make only with Helm's `lookup` function, which
 /// finds nothing under Argo CD.
-pub fn rendering(env: &impl Environment, installation: &InstalledRelease) -> Result<(), Failure> {
+pub(crate) fn rendering(
+    env: &impl Environment,
+    installation: &InstalledRelease,
+) -> Result<(), Failure> {
     let InstalledRelease { rollout, live, .. } = installation;
     // Under Argo CD, check whether the release was renamed or switched to another chart, because
     // the first such sync would start empty servers.
@@ -44,7 +47,10 @@ pub fn rendering(env: &impl Environment, installation: &InstalledRelease) -> Res
 /// If the release returns to earlier values, warns about the changes that this undoes and about
 /// those that stay on the servers. Refuses a rollback after which the servers would still reject
 /// clients.
-pub fn leftovers(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
+pub(crate) fn leftovers(
+    run: &JobRun<'_, impl Environment>,
+    it: &InstalledRelease,
+) -> Result<(), Failure> {
     run.warn(it.describe_return().as_slice());
     let applied = it.rollout.applied.as_ref();
     let Some(applied) = applied.filter(|_| it.is_rollback() || it.is_return) else {
@@ -65,7 +71,10 @@ pub fn leftovers(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) -> R
 
 /// Refuses an action while the journal has an unfinished operation, unless that operation's name
 /// starts with `own`.
-pub fn unfinished(env: &impl Kubernetes, own: Option<&str>) -> Result<Option<Problem>, Failure> {
+pub(crate) fn unfinished(
+    env: &impl Kubernetes,
+    own: Option<&str>,
+) -> Result<Option<Problem>, Failure> {
     match env.journal("") {
         Ok(stored) => Ok(open_plan(&stored, own)),
         Err(StoreFault::Missing { .. }) => Ok(None),
@@ -76,7 +85,7 @@ pub fn unfinished(env: &impl Kubernetes, own: Option<&str>) -> Result<Option<Pro
 }
 
 /// Refuses an action while a plan is unfinished. A retried restart Job may resume its own plan.
-pub fn no_open_plan(run: &JobRun<'_, impl Environment>) -> Result<(), Failure> {
+pub(crate) fn no_open_plan(run: &JobRun<'_, impl Environment>) -> Result<(), Failure> {
     let own = (run.requested.action == Some(Action::Restart)).then_some(RESTARTS);
     unfinished(run.env, own)?.map_or(Ok(()), |problem| Err(problem.into()))
 }
@@ -84,7 +93,7 @@ pub fn no_open_plan(run: &JobRun<'_, impl Environment>) -> Result<(), Failure> {
 /// Refuses a restart or stop of servers while a PVC is being deleted. A rollback, an upgrade that
 /// adds replicas, and an upgrade while a server is down only get a warning, because rebuilding that
 /// pod may depend on them.
-pub fn deleted_claims(
+pub(crate) fn deleted_claims(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {

@@ -47,7 +47,7 @@ fn pending(deployment: Deployment) -> Option<(String, String)> {
 }
 
 /// Returns when every Deployment has rolled out, and fails with the diagnosis when one cannot.
-pub fn wait(env: &impl Environment, it: &InstalledRelease) -> Result<(), Failure> {
+pub(crate) fn wait(env: &impl Environment, it: &InstalledRelease) -> Result<(), Failure> {
     // Argo CD checks the health of Deployments itself, and may create them in a later wave.
     if !it.rollout.rendering.has_deployments || env.is_offline() {
         return Ok(());

@@ -112,7 +112,7 @@ fn await_login(run: &JobRun<'_, impl Environment>, old: &Secret, new: &BTreeMap<
 
 /// Checks, creates or updates the connection Secret. An existing Secret gets new data only in the phase `Applied`, because the
 /// servers may not accept a new password earlier.
-pub fn reconcile(
+pub(crate) fn reconcile(
     run: &JobRun<'_, impl Environment>,
     rollout: &HelmRollout,
     stage: ConnectionSecretPhase,

@@ -31,7 +31,7 @@ fn remembered(env: &impl Environment, pods: &[String]) -> PvcSizes {
 }
 
 /// Records the sizes that the new PVCs of these pods need.
-pub fn remember(
+pub(crate) fn remember(
     env: &impl Environment,
     live: &ReleaseObjectSnapshot,
     groups: &[ReplicationGroup],
@@ -48,7 +48,7 @@ pub fn remember(
 }
 
 /// Expands the new PVCs to the recorded sizes.
-pub fn restore(env: &impl Environment, cluster: &str, pods: &[String]) -> Result<(), Error> {
+pub(crate) fn restore(env: &impl Environment, cluster: &str, pods: &[String]) -> Result<(), Error> {
     let sizes = remembered(env, pods);
     if !sizes.is_empty() {
         expand(env, cluster, &sizes)?;

@@ -17,7 +17,7 @@ use crate::run::installation::InstalledRelease;
 use crate::run::job::JobRun;
 
 /// Runs the operation of a stage. It takes the lease only if an object needs a change, or a killed run has left its plan open.
-pub fn run(
+pub(crate) fn run(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
     stage: GuardStage,

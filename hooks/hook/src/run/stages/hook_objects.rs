@@ -16,7 +16,7 @@ type Patch<E> = fn(&E, &str, Value) -> Result<(), Error>;
 /// Sets owner references on hook objects, because Helm does not delete them at an uninstall. The
 /// pre-upgrade Job owns its ConfigMap and RBAC objects. The journal owns the post-install Job,
 /// which would otherwise outlive an install that Helm has undone.
-pub fn set_owners<E: Environment>(env: &E, rollout: &HelmRollout) -> Result<(), Error> {
+pub(crate) fn set_owners<E: Environment>(env: &E, rollout: &HelmRollout) -> Result<(), Error> {
     if !rollout.rendering.owns_hook_objects {
         return Ok(());
     }
@@ -48,7 +48,10 @@ pub fn set_owners<E: Environment>(env: &E, rollout: &HelmRollout) -> Result<(), 
 }
 
 /// Revokes the permissions of the Job that has created the password during an install.
-pub fn revoke_password_job(env: &impl Kubernetes, rollout: &HelmRollout) -> Result<(), Error> {
+pub(crate) fn revoke_password_job(
+    env: &impl Kubernetes,
+    rollout: &HelmRollout,
+) -> Result<(), Error> {
     let name = rollout.object(INIT_PASSWORD);
     if rollout.rendering.disabled_jobs.contains(&name) {
         env.delete::<RoleBinding>(&name)?;

@@ -31,7 +31,7 @@ const IN_SYNC: &str = "inSync";
 const QUICK_COMPARISON: u64 = 4 << 30;
 
 /// Runs switchovers, rebuilds and write stops on the members of one release.
-pub struct SwitchoverAndRebuildRunner<'a, E> {
+pub(crate) struct SwitchoverAndRebuildRunner<'a, E> {
     run: &'a JobRun<'a, E>,
     pub servers: Rc<dyn ReplicaGroupClient>,
     execution: PhaseExecution<'a>,
@@ -39,7 +39,7 @@ pub struct SwitchoverAndRebuildRunner<'a, E> {
 
 /// Makes fenced masters writable again. A failure is only logged: the next stage reports the same
 /// cause more precisely, and may fix it.
-pub fn reopen(run: &JobRun<'_, impl Environment>, execution: PhaseExecution<'_>) {
+pub(crate) fn reopen(run: &JobRun<'_, impl Environment>, execution: PhaseExecution<'_>) {
     let reopened = SwitchoverAndRebuildRunner::of(run).and_then(|members| {
         SwitchoverAndRebuildRunner {
             execution,
@@ -57,7 +57,7 @@ pub fn reopen(run: &JobRun<'_, impl Environment>, execution: PhaseExecution<'_>)
 
 /// Makes fenced masters writable again after a failed stage. It does not yield to a newer Job,
 /// because that Job may fail before it does the same.
-pub fn reopen_after_failure(run: &JobRun<'_, impl Environment>) {
+pub(crate) fn reopen_after_failure(run: &JobRun<'_, impl Environment>) {
     if run.env.hold() == Some(LeaseOwnership::Held) {
         reopen(
             run,
@@ -72,7 +72,7 @@ pub fn reopen_after_failure(run: &JobRun<'_, impl Environment>) {
 
 /// Records the groups that are in sync. A failure does not fail the run, because without the record
 /// a later rebuild only requires consent.
-pub fn record_in_sync(run: &JobRun<'_, impl Environment>) {
+pub(crate) fn record_in_sync(run: &JobRun<'_, impl Environment>) {
     let is_thorough = run.requested.action.is_some();
     if SwitchoverAndRebuildRunner::of(run)
         .and_then(|members| members.record_in_sync(is_thorough))
@@ -85,7 +85,7 @@ pub fn record_in_sync(run: &JobRun<'_, impl Environment>) {
 
 impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
     /// Reads the credentials for the servers.
-    pub fn of(run: &'a JobRun<'a, E>) -> Result<Self, Failure> {
+    pub(crate) fn of(run: &'a JobRun<'a, E>) -> Result<Self, Failure> {
         Ok(Self {
             run,
             servers: run
@@ -163,7 +163,7 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
     }
 
     /// Carries out a request, after the repairs and comparisons that it depends on.
-    pub fn run(&self, request: &MemberRequest) -> Result<(), Failure> {
+    pub(crate) fn run(&self, request: &MemberRequest) -> Result<(), Failure> {
         let (
             JobRun {
                 env,
@@ -196,7 +196,10 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
     }
 
     /// Plans a request without taking the lease or changing anything.
-    pub fn preview(&self, request: &MemberRequest) -> Result<PlanningOutcome<MemberStep>, Failure> {
+    pub(crate) fn preview(
+        &self,
+        request: &MemberRequest,
+    ) -> Result<PlanningOutcome<MemberStep>, Failure> {
         for (pod, _) in request.claims() {
             self.examine(&[DataInspection::SoleData(pod)])?;
         }
@@ -231,7 +234,7 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
     }
 
     /// Compares the data of a pod's group, for a preview that depends on it.
-    pub fn compare(&self, pod: &str) -> Result<(), Failure> {
+    pub(crate) fn compare(&self, pod: &str) -> Result<(), Failure> {
         let is_leaving = false;
         self.examine(&[
             DataInspection::Log(pod),
@@ -241,7 +244,7 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
 
     /// Queries the state of the groups that contain these pods. Servers that do not respond stay
     /// unknown.
-    pub fn observe(&self, pods: &[&str]) -> Result<Vec<ReplicationGroup>, Failure> {
+    pub(crate) fn observe(&self, pods: &[&str]) -> Result<Vec<ReplicationGroup>, Failure> {
         let mut groups = self.servers.groups();
         groups.retain(|group| pods.iter().any(|pod| group.member(pod).is_some()));
         let names: Vec<_> = groups.into_iter().map(|group| group.name).collect();
@@ -251,7 +254,7 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
     }
 
     /// Whether a pod's server replicates from a master, or tries to.
-    pub fn is_replica(&self, pod: &str) -> Result<bool, Failure> {
+    pub(crate) fn is_replica(&self, pod: &str) -> Result<bool, Failure> {
         let groups = self.observe(&[pod])?;
         let mut members = groups.iter().filter_map(|group| group.member(pod));
         Ok(members.any(|member| matches!(member.role, ReplicationRole::Replica { .. })))
@@ -264,7 +267,7 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
     }
 
     /// The members that are not ready.
-    pub fn unready(&self) -> Result<BTreeSet<String>, Failure> {
+    pub(crate) fn unready(&self) -> Result<BTreeSet<String>, Failure> {
         let members = self
             .objects(self.servers.groups())?
             .into_iter()

@@ -34,7 +34,7 @@ use crate::output::log::format_problem;
 
 /// Runs the stages until one fails. If a stage that fences masters has started by then, every group
 /// is made writable again.
-pub fn perform_all(
+pub(crate) fn perform_all(
     run: &JobRun<'_, impl Environment>,
     stages: impl IntoIterator<Item = Stage>,
 ) -> Result<(), Failure> {

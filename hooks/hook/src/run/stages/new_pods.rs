@@ -28,7 +28,7 @@ fn is_starting(pod: &Pod, now: Timestamp) -> bool {
 
 /// Waits until no server pod is about to get its IP. This is only an optimization, so an API error
 /// ends the wait too.
-pub fn wait(env: &impl Environment, cluster: &str) {
+pub(crate) fn wait(env: &impl Environment, cluster: &str) {
     let labels = format!("{CLUSTER_LABEL}={cluster},statefulset.kubernetes.io/pod-name");
     let (deadline, mut has_waited) = (env.time() + YOUNG, false);
     while env.time() < deadline {

@@ -36,7 +36,7 @@ fn limit_at_start(run: &JobRun<'_, impl Environment>) -> Option<LoweredLimit> {
 }
 
 /// Connects to the servers, for the operations of a phase.
-pub fn connect(
+pub(crate) fn connect(
     run: &JobRun<'_, impl Environment>,
     phase: Phase,
     scope: OperationScope,
@@ -66,7 +66,7 @@ fn connect_within(
 }
 
 /// Runs the operations of the run's phase.
-pub fn operate(run: &JobRun<'_, impl Environment>) -> Result<(), Failure> {
+pub(crate) fn operate(run: &JobRun<'_, impl Environment>) -> Result<(), Failure> {
     connect(run, run.phase, scope(run))?.run(&run.execution())?;
     let Some(InstalledRelease { rollout, .. }) =
         run.when(|it| run.phase == Phase::After && it.rollout.rendering.has_guards)
@@ -109,7 +109,10 @@ fn scope(run: &JobRun<'_, impl Environment>) -> OperationScope {
 
 /// Makes the servers that this run may restart save their data, so that the check before each
 /// eviction detects a failed save. Refuses the restart if a save does not end in time.
-pub fn save_data(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
+pub(crate) fn save_data(
+    run: &JobRun<'_, impl Environment>,
+    it: &InstalledRelease,
+) -> Result<(), Failure> {
     let pods = it.pending_restarts();
     if !pods.is_empty() && (!run.is_scheduled() || scope(run) == OperationScope::HealingRestarts) {
         let mut unfinished = run.release.save(run.access, &pods, false);
@@ -121,7 +124,7 @@ pub fn save_data(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) -> R
 }
 
 /// Restarts the servers that lack a renewed certificate, if self-healing may restart servers.
-pub fn load_certificate(run: &JobRun<'_, impl Environment>) -> Result<(), Failure> {
+pub(crate) fn load_certificate(run: &JobRun<'_, impl Environment>) -> Result<(), Failure> {
     if scope(run) == OperationScope::HealingRestarts {
         run.release.load_certificate(run.access)?;
     }
@@ -130,7 +133,7 @@ pub fn load_certificate(run: &JobRun<'_, impl Environment>) -> Result<(), Failur
 
 /// Lets clients connect again if an upgrade has turned off an unfinished restore. Such a restore is
 /// recognized by its Job, which still exists.
-pub fn admit_clients(
+pub(crate) fn admit_clients(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {

@@ -40,10 +40,10 @@ const UNDECIDED_SECONDS: u64 = 60;
 /// Helm applies the manifests, so this only covers the kubelet's report.
 const STOP_SECONDS: u64 = 5;
 /// The phrase by which an error message states that the running servers are unaffected.
-pub const NOT_STOPPED: &str = ", so no server was stopped";
+pub(crate) const NOT_STOPPED: &str = ", so no server was stopped";
 
 /// Checks that the pods which replace the restarted servers can be admitted, scheduled and started.
-pub fn check_replacements(
+pub(crate) fn check_replacements(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
@@ -77,7 +77,7 @@ pub fn check_replacements(
 
 /// Before a stop, probes whether the pods could start again. Returns the obstacle for the changed
 /// pod templates, and the obstacle for the current ones.
-pub fn check_start(
+pub(crate) fn check_start(
     env: &impl Environment,
     InstalledRelease { rollout, live, .. }: &InstalledRelease,
 ) -> Result<(Option<Problem>, Option<Problem>), Failure> {

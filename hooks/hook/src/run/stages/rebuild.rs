@@ -128,7 +128,7 @@ fn note_rebuilt<E: Environment>(
 }
 
 /// Discards the PVCs that the user has named by their UIDs. Data that no other member holds is given up only with `--accept-data-loss`.
-pub fn discard_requested(
+pub(crate) fn discard_requested(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
@@ -145,7 +145,7 @@ pub fn discard_requested(
 }
 
 /// Discards the dispensable volumes of a lost node, if the values allow that. It is unattended, so it never accepts a loss.
-pub fn discard_stranded(
+pub(crate) fn discard_stranded(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
@@ -174,7 +174,7 @@ pub fn discard_stranded(
 ///
 /// The family's operations wait for every member. While other members are down, this function
 /// therefore repeats only the family's repairs, which can make partial progress.
-pub fn refill(run: &JobRun<'_, impl Environment>, pods: &[String]) -> Result<(), Failure> {
+pub(crate) fn refill(run: &JobRun<'_, impl Environment>, pods: &[String]) -> Result<(), Failure> {
     if pods.is_empty() {
         return Ok(());
     }

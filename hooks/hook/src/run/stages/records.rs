@@ -15,14 +15,14 @@ use crate::run::job::JobRun;
 
 /// Records the consent to data loss as used, so that a `discard…` field that stays on does not
 /// allow a later loss.
-pub fn consent_used(run: &JobRun<'_, impl Environment>) {
+pub(crate) fn consent_used(run: &JobRun<'_, impl Environment>) {
     if let Some(mark) = run.consent.mark_after_use() {
         run.env.set_mark(consent::MARK, mark);
     }
 }
 
 /// Records that this upgrade was refused, so that a Job which has yielded to it can continue.
-pub fn refusal(run: &JobRun<'_, impl Environment>) {
+pub(crate) fn refusal(run: &JobRun<'_, impl Environment>) {
     let is_pre_upgrade = |it: &InstalledRelease| it.trigger() == Some(JobTrigger::PreUpgrade);
     if run.when(is_pre_upgrade).is_some()
         && let Some(started) = run.env.mark(UPGRADE_STARTED)
@@ -33,7 +33,7 @@ pub fn refusal(run: &JobRun<'_, impl Environment>) {
 
 /// Records a successful run in the ConfigMap `FULLNAME-synced`. The alert `HooksSkipped` compares
 /// its `resourceVersion` with that of the applied values.
-pub fn success(env: &impl Environment, it: &InstalledRelease) -> Result<(), Error> {
+pub(crate) fn success(env: &impl Environment, it: &InstalledRelease) -> Result<(), Error> {
     let rollout = &it.rollout;
     if !rollout.rendering.has_guards {
         return Ok(());
@@ -58,7 +58,7 @@ pub fn success(env: &impl Environment, it: &InstalledRelease) -> Result<(), Erro
 
 /// Records the digest of the reconciled values, and the time of a stop. `doctor` compares the
 /// digest with the applied values to detect skipped hooks, even without alerts.
-pub fn reconciled(run: &JobRun<'_, impl Environment>) {
+pub(crate) fn reconciled(run: &JobRun<'_, impl Environment>) {
     let env = run.env;
     env.set_mark(degradation::RECONCILED, &run.file.digest);
     if !run.file.rendering.is_stopped() {

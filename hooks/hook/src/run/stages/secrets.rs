@@ -9,7 +9,7 @@ use crate::run::installation::InstalledRelease;
 use crate::run::job::JobRun;
 
 /// Waits for the Secrets that the apply creates.
-pub fn wait(run: &JobRun<'_, impl Environment>) {
+pub(crate) fn wait(run: &JobRun<'_, impl Environment>) {
     if run.phase == Phase::After && run.file.rendering.creates_secrets {
         late_secrets::wait_with(
             || run.release.missing_secret(run.access),
@@ -20,7 +20,7 @@ pub fn wait(run: &JobRun<'_, impl Environment>) {
 }
 
 /// Refuses the changes that cannot be applied until the Job's Secret is created or corrected.
-pub fn check_deferrable(
+pub(crate) fn check_deferrable(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
@@ -34,7 +34,7 @@ pub fn check_deferrable(
 }
 
 /// Checks the credentials Secret, and waits until the servers admit this pod.
-pub fn check_credentials(
+pub(crate) fn check_credentials(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {

@@ -117,7 +117,10 @@ fn check_tls(change: &FieldChange, it: &InstalledRelease) -> Result<(), Problem>
 }
 
 /// Refuses the changes that cannot accompany a stop or reach a stopped release.
-pub fn check(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Problem> {
+pub(crate) fn check(
+    run: &JobRun<'_, impl Environment>,
+    it: &InstalledRelease,
+) -> Result<(), Problem> {
     let (tls, mut others): (Vec<_>, Vec<_>) = it
         .changes()?
         .into_iter()
@@ -158,7 +161,7 @@ pub fn check(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) -> Resul
 
 /// Refuses a stop if the same upgrade makes a change that would keep the pods from starting again.
 /// Only warns if something else would prevent the start.
-pub fn check_start(
+pub(crate) fn check_start(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
@@ -183,7 +186,7 @@ pub fn check_start(
 }
 
 /// The refusal of an action on a stopped release.
-pub fn refusal_of_actions() -> Problem {
+pub(crate) fn refusal_of_actions() -> Problem {
     Problem::new(
         "stopped",
         "the release is stopped",
@@ -192,7 +195,7 @@ pub fn refusal_of_actions() -> Problem {
 }
 
 /// Warns of the data that the servers drop when they start after a long stop.
-pub fn warn_of_losses(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) {
+pub(crate) fn warn_of_losses(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) {
     if let Some(since) = run.env.mark(long_stop::STOPPED_AT) {
         run.warn(&long_stop::losses(
             &it.rollout.desired,
@@ -203,7 +206,7 @@ pub fn warn_of_losses(run: &JobRun<'_, impl Environment>, it: &InstalledRelease)
 }
 
 /// Returns when the release has no pods besides those of Jobs.
-pub fn wait(env: &impl Environment, cluster: &str) -> Result<(), Failure> {
+pub(crate) fn wait(env: &impl Environment, cluster: &str) -> Result<(), Failure> {
     let selector = format!("{CLUSTER_LABEL}={cluster},midships/component!=hook");
     let (mut count, mut changed) = (0, env.now());
     loop {

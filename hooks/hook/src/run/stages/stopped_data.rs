@@ -56,7 +56,7 @@ fn running(
 ///
 /// This check also precedes a TLS change, after which the Job may be unable to query the servers
 /// that it restarts.
-pub fn check_risks(
+pub(crate) fn check_risks(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
@@ -93,7 +93,7 @@ pub fn check_risks(
 
 /// Records the minimum counts that the next start must find. Servers that do not respond are
 /// skipped.
-pub fn record_counts(
+pub(crate) fn record_counts(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
@@ -191,7 +191,7 @@ fn shortfalls(
 
 /// Fails a start that finds less data than the stop recorded. Later runs only warn, because they
 /// may be the repair.
-pub fn compare_counts(
+pub(crate) fn compare_counts(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {

@@ -35,7 +35,10 @@ fn due(
 }
 
 /// Before the apply, checks that every volume can be replaced without losing data.
-pub fn check(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
+pub(crate) fn check(
+    run: &JobRun<'_, impl Environment>,
+    it: &InstalledRelease,
+) -> Result<(), Failure> {
     let moves = due(it)?;
     if moves.is_empty() {
         return Ok(());
@@ -80,7 +83,10 @@ pub fn check(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) -> Resul
 
 /// Discards and refills one PVC at a time, and never accepts a loss. The PVCs to replace are marked
 /// in Kubernetes, so a retry finds the remaining ones.
-pub fn replace(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
+pub(crate) fn replace(
+    run: &JobRun<'_, impl Environment>,
+    it: &InstalledRelease,
+) -> Result<(), Failure> {
     let moves = due(it)?;
     if moves.is_empty() {
         return Ok(());

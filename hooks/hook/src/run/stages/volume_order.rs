@@ -17,15 +17,15 @@ const PATIENCE: Duration = Duration::from_mins(30);
 const POLL: Duration = Duration::from_secs(5);
 
 /// A pod and the UID of its PVC.
-pub type PodVolume = (String, String);
+pub(crate) type PodVolume = (String, String);
 
 /// The request to discard one volume. It never accepts data loss.
-pub fn discard((pod, claim): &PodVolume) -> MemberRequest {
+pub(crate) fn discard((pod, claim): &PodVolume) -> MemberRequest {
     MemberRequest::Discard(pod.clone(), claim.clone())
 }
 
 /// Returns the problem that keeps a volume from being discarded now, if planning has found one.
-pub fn obstacle(planning: PlanningOutcome<MemberStep>) -> Option<Problem> {
+pub(crate) fn obstacle(planning: PlanningOutcome<MemberStep>) -> Option<Problem> {
     match planning {
         PlanningOutcome::Refused(mut problem)
         | PlanningOutcome::Wait {
@@ -43,7 +43,7 @@ pub fn obstacle(planning: PlanningOutcome<MemberStep>) -> Option<Problem> {
 }
 
 /// The volume to replace next. One that is already being deleted comes first, and masters come last, so each group switches over once.
-pub fn next<'a>(due: &'a [PodVolume], groups: &[ReplicationGroup]) -> Option<&'a PodVolume> {
+pub(crate) fn next<'a>(due: &'a [PodVolume], groups: &[ReplicationGroup]) -> Option<&'a PodVolume> {
     due.iter().min_by_key(|(pod, _)| {
         let member = groups.iter().find_map(|group| group.member(pod));
         member.map(|it| (!it.is_claim_deleted, it.role == ReplicationRole::Master))
@@ -52,7 +52,7 @@ pub fn next<'a>(due: &'a [PodVolume], groups: &[ReplicationGroup]) -> Option<&'a
 
 /// Waits until a quorum can spare a ready member. Other groups need no wait, because the previous
 /// refill has already waited for them.
-pub fn await_quorum(
+pub(crate) fn await_quorum(
     env: &impl Environment,
     volume: &PodVolume,
     groups: &[ReplicationGroup],

@@ -19,7 +19,7 @@ use crate::run::installation::InstalledRelease;
 const REPLICATED: [&str; 5] = ["server", "sentinel", "broker", "name-server", "controller"];
 
 /// Refuses a release with `zones.enabled` that would not survive the loss of one zone. A rollback is never refused.
-pub fn check(env: &impl Kubernetes, it: &InstalledRelease) -> Result<(), Failure> {
+pub(crate) fn check(env: &impl Kubernetes, it: &InstalledRelease) -> Result<(), Failure> {
     let desired = &it.rollout.desired;
     if !desired.view().zones().enabled() || it.is_rollback() {
         return Ok(());

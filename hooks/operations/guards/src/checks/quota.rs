@@ -9,7 +9,7 @@ use midships_model::fields::quantity::thousandths;
 use crate::objects::spec;
 
 /// Quantities by resource name, in thousandths of a unit.
-pub type ResourceAmounts = BTreeMap<String, u128>;
+pub(crate) type ResourceAmounts = BTreeMap<String, u128>;
 
 const ONE: u128 = 1000;
 
@@ -27,7 +27,7 @@ fn parse<'a>(all: impl Iterator<Item = &'a BTreeMap<String, Quantity>>) -> Resou
 }
 
 /// Sums the resources of `pods` as the scheduler and a quota do. `side` is `requests` or `limits`.
-pub fn total<'a>(pods: impl IntoIterator<Item = &'a Pod>, side: &str) -> ResourceAmounts {
+pub(crate) fn total<'a>(pods: impl IntoIterator<Item = &'a Pod>, side: &str) -> ResourceAmounts {
     // Read the limits first and let the requests override them, because a missing request defaults
     // to its limit.
     let own = |container: &Container| {
@@ -61,7 +61,7 @@ pub fn total<'a>(pods: impl IntoIterator<Item = &'a Pod>, side: &str) -> Resourc
 }
 
 /// Returns the quota usage of `pods`, by the resource names of a `ResourceQuota`.
-pub fn of_pods<'a>(pods: impl IntoIterator<Item = &'a Pod>) -> ResourceAmounts {
+pub(crate) fn of_pods<'a>(pods: impl IntoIterator<Item = &'a Pod>) -> ResourceAmounts {
     let mut share = ResourceAmounts::new();
     for pod in pods {
         add(
@@ -86,7 +86,7 @@ pub fn of_pods<'a>(pods: impl IntoIterator<Item = &'a Pod>) -> ResourceAmounts {
 }
 
 /// Returns the quota usage of a PVC. `size` is in thousandths of a byte.
-pub fn of_claim(class: &str, size: u128) -> ResourceAmounts {
+pub(crate) fn of_claim(class: &str, size: u128) -> ResourceAmounts {
     let mut share = ResourceAmounts::from([("count/persistentvolumeclaims".to_owned(), ONE)]);
     for prefix in [
         String::new(),
@@ -100,7 +100,7 @@ pub fn of_claim(class: &str, size: u128) -> ResourceAmounts {
 
 /// Whether the quota in an `exceeded quota` message is still exceeded once `freed` is released.
 /// Returns `true` if the message cannot be parsed.
-pub fn is_exceeded(message: &str, freed: &ResourceAmounts) -> bool {
+pub(crate) fn is_exceeded(message: &str, freed: &ResourceAmounts) -> bool {
     let list = |title: &str| -> Option<ResourceAmounts> {
         let entries = message.split_once(title)?.1.split(' ').next()?;
         let entries = entries.split_terminator(',').map(|entry| {

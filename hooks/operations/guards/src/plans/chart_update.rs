@@ -48,7 +48,10 @@ impl HelmRollout {
 
 /// Annotates the running pods that hold the only copy of their data, so that the post-upgrade Job
 /// labels them as up to date instead of restarting them.
-pub fn skip_restarts(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
+pub(crate) fn skip_restarts(
+    rollout: &HelmRollout,
+    live: &ReleaseObjectSnapshot,
+) -> Vec<TargetObject> {
     let is_chart_update = rollout.updated_chart().is_some();
     let marks = live.members().filter_map(|(set, pod)| {
         let workload = rollout
@@ -64,7 +67,10 @@ pub fn skip_restarts(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec
 /// Annotates pods with the digest of their current template, before an upgrade from a chart version
 /// with different startup probes. That version's hook cannot detect that the pods need no restart,
 /// so only this annotation keeps them running after a revert.
-pub fn allow_revert(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
+pub(crate) fn allow_revert(
+    rollout: &HelmRollout,
+    live: &ReleaseObjectSnapshot,
+) -> Vec<TargetObject> {
     let old = rollout
         .applied
         .as_ref()
@@ -97,7 +103,7 @@ pub fn allow_revert(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<
 
 /// Selects the StatefulSets to delete while orphaning their pods, because their volume claim
 /// template is immutable and gains a StorageClass. Existing PVCs keep their StorageClass.
-pub fn replace_claim_templates(
+pub(crate) fn replace_claim_templates(
     rollout: &HelmRollout,
     live: &ReleaseObjectSnapshot,
 ) -> Vec<TargetObject> {

@@ -34,7 +34,7 @@ fn keys(declared: &PassThroughObject) -> Option<String> {
 
 /// Returns the PVCs with their desired labels and annotations. In the post-upgrade Job, skips PVCs
 /// for which the values declare none, because the Role then allows no patch.
-pub fn targets(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
+pub(crate) fn targets(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
     let targets = of_members(rollout, live).filter_map(|(workload, claim, _)| {
         let declared = rollout.claims(workload);
         if rollout.applied.is_none()

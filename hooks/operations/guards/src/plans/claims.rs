@@ -12,7 +12,7 @@ use crate::snapshot::ReleaseObjectSnapshot;
 use crate::steps::{DRAINED, ObjectKind, TargetObject};
 
 /// Returns the PVCs of the desired StatefulSets, as tuples of StatefulSet, PVC and pod ordinal.
-pub fn of_members<'a>(
+pub(crate) fn of_members<'a>(
     rollout: &'a HelmRollout,
     live: &'a ReleaseObjectSnapshot,
 ) -> impl Iterator<Item = (&'a DeclaredStatefulSet, &'a PersistentVolumeClaim, usize)> {
@@ -45,7 +45,7 @@ fn claims_with_removal_flag<'a>(
 /// Annotates the PVCs of drained pods for deletion, and removes the annotation from PVCs that are
 /// no longer being removed. A pod that is not in `present` has not been drained, so its PVC may
 /// hold the only copy of some data and is not annotated.
-pub fn mark(
+pub(crate) fn mark(
     rollout: &HelmRollout,
     live: &ReleaseObjectSnapshot,
     present: &BTreeSet<String>,
@@ -63,7 +63,7 @@ pub fn mark(
 
 /// Returns the PVCs of the pods that a scale-in with `onScaleIn: Delete` removes. The deletion step
 /// deletes only those with the `midships/drained` annotation.
-pub fn removed(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
+pub(crate) fn removed(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
     claims_with_removal_flag(rollout, live)
         .filter(|(_, is_removed)| *is_removed)
         .map(|(claim, _)| TargetObject::new(ObjectKind::Claim, claim))
@@ -72,7 +72,10 @@ pub fn removed(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<Targe
 
 /// Returns the PVCs that a first install would reuse. The step deletes only those that were never
 /// bound: they hold no data, and may name a StorageClass that does not exist.
-pub fn of_workloads(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
+pub(crate) fn of_workloads(
+    rollout: &HelmRollout,
+    live: &ReleaseObjectSnapshot,
+) -> Vec<TargetObject> {
     claims_with_removal_flag(rollout, live)
         .map(|(claim, _)| TargetObject::new(ObjectKind::Claim, claim))
         .collect()

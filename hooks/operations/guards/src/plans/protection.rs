@@ -104,7 +104,7 @@ pub fn is_guarded(service: &Service) -> bool {
 /// Removing a subchart runs none of its hooks, so owner references let garbage collection delete
 /// the objects that Helm keeps. There are two owners, the headless Service and the server
 /// ConfigMap, so that deleting all objects of one kind does not delete the servers.
-pub fn protect(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
+pub(crate) fn protect(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
     let due = objects(live).filter(|(_, object)| {
         is_member(*object) && (rollout.applied.is_some() || rollout.renders(*object))
     });
@@ -138,7 +138,7 @@ pub fn protect(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<Targe
 
 /// Removes the deletion protection from the objects that the revision removes, so that the
 /// deployment tool can delete them.
-pub fn lift(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
+pub(crate) fn lift(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
     let user_keeps = rollout.desired.view().common_annotations()[SYNC_OPTIONS]
         .as_str()
         .is_some_and(|options| options.contains(NO_PRUNE));
@@ -173,7 +173,10 @@ fn surplus<'a>(
 /// Returns the Services of removed brokers and servers, which Helm no longer tracks. The Services
 /// of an undrained shard are left out, because they still serve its keys. The deletion step also
 /// keeps a broker's Service while the broker's StatefulSet exists.
-pub fn surplus_services(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
+pub(crate) fn surplus_services(
+    rollout: &HelmRollout,
+    live: &ReleaseObjectSnapshot,
+) -> Vec<TargetObject> {
     let undrained = undrained(rollout, live);
     let services = surplus(rollout, live, ObjectKind::Service).filter(|service| {
         is_from_helm(*service)

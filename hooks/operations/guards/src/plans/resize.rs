@@ -43,7 +43,7 @@ fn growth(old: &PodTemplateSpec, new: &PodTemplateSpec) -> Option<ResourcesByCon
 
 /// Returns the ready pods that only need more CPU or memory, each with the revision label that it
 /// gets after the resize.
-pub fn targets(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
+pub(crate) fn targets(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
     let due = live.outdated().filter(|(set, pod, _)| {
         rollout.rendering.resizes_pods && rollout.workload(*set).is_some() && is_ready(pod)
     });

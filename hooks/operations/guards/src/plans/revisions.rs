@@ -12,7 +12,7 @@ use crate::snapshot::ReleaseObjectSnapshot;
 use crate::steps::{ObjectKind, TargetObject};
 
 /// The pod annotation with the digest of a pod template for which the pod must not be restarted.
-pub const SKIPPED_TEMPLATE: &str = "midships/skipped-template";
+pub(crate) const SKIPPED_TEMPLATE: &str = "midships/skipped-template";
 /// The pod annotation that lets Cluster Autoscaler evict a pod with temporary volumes. It can be
 /// set on a running pod, so it needs no restart.
 const SCALE_DOWN: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
@@ -138,7 +138,7 @@ fn is_equivalent(mut templates: [PodTemplateSpec; 2], rollout: &HelmRollout) -> 
 }
 
 /// Returns the outdated pods that need no restart, each with its new revision label.
-pub fn relabel(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
+pub(crate) fn relabel(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
     let kept = live.outdated().filter(|(set, pod, next)| {
         let is_skipped = !pod.annotation(SKIPPED_TEMPLATE).is_empty()
             && pod.annotation(SKIPPED_TEMPLATE) == set.annotation(DIGEST);

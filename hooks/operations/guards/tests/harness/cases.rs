@@ -23,7 +23,7 @@ const DRAINED: &str = "midships/drained";
 const HOOK_KINDS: [&str; 5] = ["ConfigMap", "ServiceAccount", "Role", "Job", "Secret"];
 
 /// A revision with these shards of `replicas` pods each, whose PVCs are deleted at a scale-in.
-pub fn revision(shards: usize, replicas: usize, rendering: &Value) -> HelmRollout {
+pub(crate) fn revision(shards: usize, replicas: usize, rendering: &Value) -> HelmRollout {
     let desired = parse(json!({
         "format": 1, "chart": "redis-cluster", "chartVersion": "0.3.0", "release": "r", "namespace": "shop", "fullName": "r",
         "templates": {"server": "new"}, "values": {"hook": {"image": 1}, "persistence": {"storage": {"onScaleIn": "Delete"}}},
@@ -40,13 +40,13 @@ pub fn revision(shards: usize, replicas: usize, rendering: &Value) -> HelmRollou
     )
 }
 
-pub fn before(mut rollout: HelmRollout) -> HelmRollout {
+pub(crate) fn before(mut rollout: HelmRollout) -> HelmRollout {
     rollout.applied.insert(AppliedRevision::default()).desired = Some(rollout.desired.clone());
     rollout
 }
 
 /// Shards that Helm has installed, each with a Service, and with running pods on bound PVCs. All must survive.
-pub fn running(shards: usize, replicas: usize) -> Cluster {
+pub(crate) fn running(shards: usize, replicas: usize) -> Cluster {
     let mut cluster = Cluster::default();
     let live = &mut cluster.live;
     live.owners = vec![
@@ -80,7 +80,7 @@ pub fn running(shards: usize, replicas: usize) -> Cluster {
 }
 
 /// Runs a stage through the crash harness, and then once without faults. It must have these steps and delete these objects.
-pub fn run(
+pub(crate) fn run(
     stage: GuardStage,
     rollout: &HelmRollout,
     mut start: Cluster,

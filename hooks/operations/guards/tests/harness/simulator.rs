@@ -16,24 +16,27 @@ use serde_json::{Value, json};
 /// How long a finalizer holds a deleted object.
 const FINALIZER_MILLISECONDS: u64 = 1_500;
 
-pub fn parse<K: DeserializeOwned>(object: Value) -> K {
+pub(crate) fn parse<K: DeserializeOwned>(object: Value) -> K {
     serde_json::from_value(object).unwrap()
 }
 
 /// An object whose UID is derived from its kind and name.
-pub fn object<K: DeserializeOwned + k8s_openapi::Resource>(name: &str, mut fields: Value) -> K {
+pub(crate) fn object<K: DeserializeOwned + k8s_openapi::Resource>(
+    name: &str,
+    mut fields: Value,
+) -> K {
     let metadata = &mut fields["metadata"];
     (metadata["name"], metadata["uid"]) = (json!(name), json!(format!("{}/{name}", K::KIND)));
     metadata["resourceVersion"] = json!("1");
     parse(fields)
 }
 
-pub fn owner(kind: &str, name: &str) -> OwnerReference {
+pub(crate) fn owner(kind: &str, name: &str) -> OwnerReference {
     parse(json!({"apiVersion": "v1", "kind": kind, "name": name, "uid": format!("{kind}/{name}")}))
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Cluster {
+pub(crate) struct Cluster {
     pub live: ReleaseObjectSnapshot,
     /// The UIDs of the objects that must survive.
     pub precious: BTreeSet<String>,
@@ -73,7 +76,7 @@ impl Cluster {
         .collect()
     }
 
-    pub fn metadata(&mut self, uid: &str) -> Option<&mut ObjectMeta> {
+    pub(crate) fn metadata(&mut self, uid: &str) -> Option<&mut ObjectMeta> {
         self.all()
             .into_iter()
             .map(|(_, metadata)| metadata)
@@ -81,7 +84,7 @@ impl Cluster {
     }
 
     /// The UIDs of the objects that are not being deleted.
-    pub fn uids(&self) -> BTreeSet<String> {
+    pub(crate) fn uids(&self) -> BTreeSet<String> {
         let mut copy = self.clone();
         let living = copy
             .all()
@@ -93,7 +96,7 @@ impl Cluster {
     }
 
     /// The UIDs of the objects that garbage collection deletes when all objects of these kinds are deleted.
-    pub fn collected(&mut self, kinds: &[&str]) -> Vec<String> {
+    pub(crate) fn collected(&mut self, kinds: &[&str]) -> Vec<String> {
         let is_orphan = |owners: &Vec<OwnerReference>| {
             !owners.is_empty()
                 && owners

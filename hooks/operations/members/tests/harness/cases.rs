@@ -14,7 +14,7 @@ fn operation(request: &MemberRequest, start: &Servers) -> MemberOperation {
     MemberOperation::new(request.clone(), vec![start.group.clone()], "job")
 }
 
-pub fn once(request: &MemberRequest, start: Servers) -> (Outcome, Servers) {
+pub(crate) fn once(request: &MemberRequest, start: Servers) -> (Outcome, Servers) {
     let (operation, ground) = (
         operation(request, &start),
         Arc::new(Mutex::new(SharedState::new(start))),
@@ -55,7 +55,7 @@ fn exercise(request: &MemberRequest, start: Servers) -> Servers {
     end
 }
 
-pub fn discard(pod: &str) -> MemberRequest {
+pub(crate) fn discard(pod: &str) -> MemberRequest {
     MemberRequest::Discard(pod.to_owned(), "old".to_owned())
 }
 

@@ -13,7 +13,7 @@ const REPLICA: ReplicationRole = ReplicationRole::Replica { is_in_sync: true };
 const TICK: Moment = 700;
 
 #[derive(Clone, Debug)]
-pub struct Servers {
+pub(crate) struct Servers {
     pub group: ReplicationGroup,
     /// A second failure, right after a PVC is deleted.
     pub after_deletion: Option<fn(&mut Self)>,
@@ -38,7 +38,7 @@ fn lacks_metadata(member: &GroupMember) -> bool {
 
 impl Servers {
     /// The pods `a`, `b` and so on. In a group with roles, `a` is the master.
-    pub fn new(kind: GroupKind, size: usize) -> Self {
+    pub(crate) fn new(kind: GroupKind, size: usize) -> Self {
         let mut group = ReplicationGroup::new(
             "group",
             kind,
@@ -67,7 +67,7 @@ impl Servers {
         }
     }
 
-    pub fn member(&mut self, pod: &str) -> &mut GroupMember {
+    pub(crate) fn member(&mut self, pod: &str) -> &mut GroupMember {
         self.group
             .members
             .iter_mut()

@@ -18,9 +18,9 @@ use serde_json::json;
 use crate::simulator::{Simulator, template};
 
 /// The number of messages in each replicated queue.
-pub const MESSAGES: u64 = 100;
+pub(crate) const MESSAGES: u64 = 100;
 
-pub struct Release {
+pub(crate) struct Release {
     /// The values of the next upgrade.
     pub values: Values,
     /// Kills each Job of the next upgrade after this many interactions.
@@ -33,14 +33,14 @@ fn erased(operations: &[RabbitmqOperation]) -> Vec<&dyn Operation<Step = Rabbitm
     operations.iter().map(|operation| operation as _).collect()
 }
 
-pub fn binding() -> DefinitionId {
+pub(crate) fn binding() -> DefinitionId {
     let fields = json!({"vhost": "/", "source": "amq.topic", "destination": "classic", "destination_type": "queue"});
     DefinitionId::of("bindings", &fields).unwrap()
 }
 
 impl Release {
     /// A release whose manifests were just applied.
-    pub fn new(replicas: u32, version: Version) -> Self {
+    pub(crate) fn new(replicas: u32, version: Version) -> Self {
         let mut values = Values {
             version,
             replicas,
@@ -61,7 +61,7 @@ impl Release {
     }
 
     /// A healthy release with a quorum queue, a stream, and an empty, bound classic queue on the last node.
-    pub fn running(replicas: u32, version: Version) -> Self {
+    pub(crate) fn running(replicas: u32, version: Version) -> Self {
         let mut release = Self::new(replicas, version);
         release.wait(20);
         release.job(Phase::After).unwrap();
@@ -76,27 +76,27 @@ impl Release {
     }
 
     /// Changes the cluster and lets the agents react.
-    pub fn edit<T>(&self, change: impl FnOnce(&mut Simulator) -> T) {
+    pub(crate) fn edit<T>(&self, change: impl FnOnce(&mut Simulator) -> T) {
         self.edit_for(12, change);
     }
 
-    pub fn edit_for<T>(&self, seconds: u64, change: impl FnOnce(&mut Simulator) -> T) {
+    pub(crate) fn edit_for<T>(&self, seconds: u64, change: impl FnOnce(&mut Simulator) -> T) {
         change(&mut locked(&self.ground).simulation);
         self.wait(seconds);
     }
 
-    pub fn wait(&self, seconds: u64) {
+    pub(crate) fn wait(&self, seconds: u64) {
         let mut ground = locked(&self.ground);
         ground.simulation.is_quiet = false;
         ground.pass(seconds * 1_000);
         assert_eq!(ground.violation, None, "\n{}", ground.simulation.describe());
     }
 
-    pub fn cluster(&self) -> Simulator {
+    pub(crate) fn cluster(&self) -> Simulator {
         locked(&self.ground).simulation.clone()
     }
 
-    pub fn ready(&self) -> Vec<u32> {
+    pub(crate) fn ready(&self) -> Vec<u32> {
         let cluster = self.cluster();
         (0..7)
             .filter(|ordinal| cluster.is_ready(*ordinal))
@@ -104,12 +104,12 @@ impl Release {
     }
 
     /// How many commands and journal writes there have been.
-    pub fn writes(&self) -> usize {
+    pub(crate) fn writes(&self) -> usize {
         let ground = locked(&self.ground);
         ground.performed + ground.journal_writes
     }
 
-    pub fn desired(&self) -> DesiredRelease {
+    pub(crate) fn desired(&self) -> DesiredRelease {
         let file: rabbitmq::Desired = serde_json::from_value(json!({
             "format": 1, "chart": "rabbitmq", "chartVersion": "0.1.0", "release": "mq", "namespace": "shop", "fullName": "mq",
             "templates": {"server": format!("{:?}", template(&self.values))}, "values": self.values,
@@ -118,7 +118,7 @@ impl Release {
         DesiredRelease::new(&file, Some(self.revision), self.cluster().secret_cookie)
     }
 
-    pub fn apply(&self) {
+    pub(crate) fn apply(&self) {
         let (cluster, values) = (&mut locked(&self.ground).simulation, &self.values);
         let file = json!({"values": {"replicas": values.replicas, "version": values.version, "clusterDomain": values.cluster_domain}});
         cluster.applied = [
@@ -129,7 +129,7 @@ impl Release {
         (cluster.set, cluster.is_quiet, cluster.rebalances) = (Some(values.clone()), false, 0);
     }
 
-    pub fn job(&mut self, phase: Phase) -> Result<(), String> {
+    pub(crate) fn job(&mut self, phase: Phase) -> Result<(), String> {
         self.revision += 1;
         locked(&self.ground).simulation.access_attempts = 0;
         let identity = format!("job-{}", self.revision);
@@ -154,7 +154,7 @@ impl Release {
             .map_or(Ok(()), |_| Err(outcome.to_string()))
     }
 
-    pub fn upgrade(&mut self) -> Result<(), String> {
+    pub(crate) fn upgrade(&mut self) -> Result<(), String> {
         self.job(Phase::Before)?;
         self.apply();
         self.wait(1);
@@ -162,7 +162,7 @@ impl Release {
     }
 
     /// Uninstalls, keeping the volumes, and installs without hooks.
-    pub fn reinstall(&self) {
+    pub(crate) fn reinstall(&self) {
         self.edit(|cluster| {
             cluster.set = None;
             cluster.pods.clear();
@@ -172,7 +172,7 @@ impl Release {
     }
 
     /// Runs an upgrade that must be refused before anything changes, and returns the message.
-    pub fn refusal(&mut self) -> String {
+    pub(crate) fn refusal(&mut self) -> String {
         let writes = self.writes();
         let message = self.job(Phase::Before).unwrap_err();
         assert!(message.starts_with("Refused"), "{message}");
@@ -181,13 +181,13 @@ impl Release {
     }
 
     /// Copies the confirmation from a refusal into the values.
-    pub fn confirm(&mut self, refusal: &str) {
+    pub(crate) fn confirm(&mut self, refusal: &str) {
         let (_, rest) = refusal.split_once("recovery.confirmation=").expect(refusal);
         self.values.recovery.confirmation =
             rest.chars().take_while(|letter| *letter != '`').collect();
     }
 
-    pub fn heal(&mut self) -> HealingOutcome {
+    pub(crate) fn heal(&mut self) -> HealingOutcome {
         self.revision += 1;
         let identity = format!("repair-{}", self.revision);
         let repairs = release::repairs(&self.desired());
@@ -200,7 +200,7 @@ impl Release {
     }
 
     /// Asserts that the cluster matches the values and has everything that [`Self::running`] created.
-    pub fn assert_healthy(&self) {
+    pub(crate) fn assert_healthy(&self) {
         self.wait(2);
         let (cluster, all) = (
             self.cluster(),

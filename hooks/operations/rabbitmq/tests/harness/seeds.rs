@@ -12,7 +12,7 @@ use midships_engine::journal::hash;
 const VERIFIED: u64 = 8_000;
 
 /// Plays `count` drawn seeds, and fails with the way to replay those that panic.
-pub fn play_sample<T>(count: usize, play: impl Fn(u64) -> T + RefUnwindSafe) {
+pub(crate) fn play_sample<T>(count: usize, play: impl Fn(u64) -> T + RefUnwindSafe) {
     if let Ok(range) = var("MIDSHIPS_SEEDS") {
         let (first, end) = range.split_once("..").unwrap_or(("0", &range));
         return play_each(first.parse().unwrap()..end.parse().unwrap(), play);
@@ -25,7 +25,10 @@ pub fn play_sample<T>(count: usize, play: impl Fn(u64) -> T + RefUnwindSafe) {
 }
 
 /// Plays all of `seeds`, even if one panics.
-pub fn play_each<T>(seeds: impl IntoIterator<Item = u64>, play: impl Fn(u64) -> T + RefUnwindSafe) {
+pub(crate) fn play_each<T>(
+    seeds: impl IntoIterator<Item = u64>,
+    play: impl Fn(u64) -> T + RefUnwindSafe,
+) {
     let replays: Vec<String> = seeds
         .into_iter()
         .filter(|seed| {

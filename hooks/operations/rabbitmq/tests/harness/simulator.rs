@@ -16,16 +16,16 @@ use midships_operations_rabbitmq::{NodeNames, compatibility};
 use serde_json::json;
 
 /// An image tag whose server never starts.
-pub const CRASHING: &str = "crashing";
+pub(crate) const CRASHING: &str = "crashing";
 /// An image tag that stands for a pod that is never scheduled.
-pub const PENDING: &str = "pending";
+pub(crate) const PENDING: &str = "pending";
 /// An image tag that stands for a configuration that rejects the internal user.
-pub const LOCKING: &str = "locking";
+pub(crate) const LOCKING: &str = "locking";
 /// Seconds until a server has booted, and until a replica has caught up. The second is longer, so readiness alone is unsafe.
 const BOOT: u64 = 2;
-pub const CATCH_UP: u64 = 6;
+pub(crate) const CATCH_UP: u64 = 6;
 
-pub fn names() -> NodeNames {
+pub(crate) fn names() -> NodeNames {
     NodeNames {
         stateful_set: "mq-server".to_owned(),
         domain: "mq-nodes.shop.svc.cluster.local".to_owned(),
@@ -33,14 +33,14 @@ pub fn names() -> NodeNames {
 }
 
 /// The parts of the values that restart pods.
-pub type Template = (Version, String);
+pub(crate) type Template = (Version, String);
 
-pub fn template(values: &Values) -> Template {
+pub(crate) fn template(values: &Values) -> Template {
     (values.version, values.server.image.tag.clone())
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Process {
+pub(crate) enum Process {
     Stopped,
     /// Started at this second.
     Booting(u64),
@@ -50,7 +50,7 @@ pub enum Process {
 }
 
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Pod {
+pub(crate) struct Pod {
     pub uid: u64,
     pub template: Template,
     pub process: Process,
@@ -58,7 +58,7 @@ pub struct Pod {
 }
 
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Disk {
+pub(crate) struct Disk {
     pub record: VolumeRecord,
     pub cookie: String,
     /// The series that wrote the server's data, if there is any.
@@ -67,7 +67,7 @@ pub struct Disk {
 }
 
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Queue {
+pub(crate) struct Queue {
     pub kind: QueueType,
     pub leader: u32,
     /// Each replica with the second from which it is up to date.
@@ -76,7 +76,7 @@ pub struct Queue {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Simulator {
+pub(crate) struct Simulator {
     pub second: u64,
     /// The second at which the engine's clock began.
     pub epoch: u64,
@@ -125,14 +125,14 @@ pub struct Simulator {
 }
 
 impl Simulator {
-    pub fn forbid(&mut self, condition: bool, why: &str) {
+    pub(crate) fn forbid(&mut self, condition: bool, why: &str) {
         if condition {
             self.violation.get_or_insert_with(|| why.to_owned());
         }
     }
 
     /// The state in a few lines, for the history that a failed test prints.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let queues = self.queues.iter();
         let queues: Vec<_> = queues
             .map(|(name, queue)| (name, queue.replicas.keys()))
@@ -163,7 +163,7 @@ impl Simulator {
         lines.join("\n")
     }
 
-    pub fn has_agent(&self, ordinal: u32) -> bool {
+    pub(crate) fn has_agent(&self, ordinal: u32) -> bool {
         !self.unreachable.contains(&ordinal)
             && self
                 .pods
@@ -171,15 +171,15 @@ impl Simulator {
                 .is_some_and(|pod| pod.template.1 != PENDING)
     }
 
-    pub fn is_running(&self, ordinal: u32) -> bool {
+    pub(crate) fn is_running(&self, ordinal: u32) -> bool {
         self.has_agent(ordinal) && self.pods[&ordinal].process == Process::Running
     }
 
-    pub fn is_ready(&self, ordinal: u32) -> bool {
+    pub(crate) fn is_ready(&self, ordinal: u32) -> bool {
         self.is_running(ordinal) && self.pods[&ordinal].admits_clients
     }
 
-    pub fn rejects_hook(&self, ordinal: u32) -> bool {
+    pub(crate) fn rejects_hook(&self, ordinal: u32) -> bool {
         self.is_running(ordinal)
             && (self.is_locked_out || self.pods[&ordinal].template.1 == LOCKING)
     }
@@ -189,7 +189,7 @@ impl Simulator {
     }
 
     /// Whether a node reaches the Erlang VMs of most members.
-    pub fn has_quorum(&self, ordinal: u32) -> bool {
+    pub(crate) fn has_quorum(&self, ordinal: u32) -> bool {
         let alive = self.members.iter().filter(|&&other| {
             self.has_agent(other)
                 && self.shares_cookie(ordinal, other)
@@ -199,7 +199,7 @@ impl Simulator {
         2 * alive.count() > self.members.len()
     }
 
-    pub fn voters(&self, queue: &Queue) -> Vec<u32> {
+    pub(crate) fn voters(&self, queue: &Queue) -> Vec<u32> {
         let current = queue
             .replicas
             .iter()
@@ -208,7 +208,7 @@ impl Simulator {
     }
 
     /// The replicated queues that have no quorum without a node.
-    pub fn critical(&self, ordinal: u32) -> Vec<String> {
+    pub(crate) fn critical(&self, ordinal: u32) -> Vec<String> {
         let endangered = self.queues.iter().filter(|(_, queue)| {
             let others = self
                 .voters(queue)
@@ -225,7 +225,7 @@ impl Simulator {
             .collect()
     }
 
-    pub fn report(&mut self, ordinal: u32) -> AgentReport {
+    pub(crate) fn report(&mut self, ordinal: u32) -> AgentReport {
         let (names, pod) = (names(), &self.pods[&ordinal]);
         let node = |&other: &u32| Node {
             name: names.node(other),
@@ -258,7 +258,7 @@ impl Simulator {
         }
     }
 
-    pub fn add_queue(&mut self, name: &str, kind: QueueType, nodes: &[u32], messages: u64) {
+    pub(crate) fn add_queue(&mut self, name: &str, kind: QueueType, nodes: &[u32], messages: u64) {
         let replicas = nodes.iter().map(|ordinal| (*ordinal, 0)).collect();
         self.queues.insert(
             name.to_owned(),
@@ -275,19 +275,19 @@ impl Simulator {
             .insert(DefinitionId::Queue("/".to_owned(), name.to_owned()), fields);
     }
 
-    pub fn lose_disk(&mut self, ordinal: u32) {
+    pub(crate) fn lose_disk(&mut self, ordinal: u32) {
         self.pods.remove(&ordinal);
         self.disks.remove(&ordinal);
     }
 
     /// Deletes the server's data and leaves the agent's record, to which the agent reacts by giving the data up.
-    pub fn wipe_data(&mut self, ordinal: u32) {
+    pub(crate) fn wipe_data(&mut self, ordinal: u32) {
         self.pods.remove(&ordinal);
         let disk = self.disks.get_mut(&ordinal).unwrap();
         (disk.data, disk.record.role) = (None, MembershipState::Removed);
     }
 
-    pub fn pass(&mut self, until: Moment) {
+    pub(crate) fn pass(&mut self, until: Moment) {
         while self.second < self.epoch + until.saturating_sub(BEGINNING) / 1_000 {
             self.second += 1;
             if !self.is_quiet {

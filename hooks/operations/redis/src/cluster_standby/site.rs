@@ -47,7 +47,7 @@ pub fn configuration(desired: &DesiredRelease, replication: &ClusterReplication)
 /// A Redis Cluster release as one site of a primary-standby pair: its shards, its desired role and
 /// the values that a role change needs.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub struct ClusterSite {
+pub(crate) struct ClusterSite {
     pub(super) cluster: String,
     pub(super) role: Role,
     pub(super) shards: Vec<Shard>,
@@ -69,37 +69,37 @@ pub(super) struct RespondingServer<'a> {
 }
 
 impl RespondingServer<'_> {
-    pub fn is_standby(self) -> bool {
+    pub(crate) fn is_standby(self) -> bool {
         self.info.truth("cluster_enabled") != Some(true)
     }
 
-    pub fn is_loading(self) -> bool {
+    pub(crate) fn is_loading(self) -> bool {
         self.info.truth("loading") == Some(true)
     }
 
     /// Identifies the primary's write log that this standby server has replicated, from the
     /// server's replication ID.
-    pub fn stream(self) -> Option<DataOrigin> {
+    pub(crate) fn stream(self) -> Option<DataOrigin> {
         let stream = DataOrigin::parse(self.info.text("master_replid")?)?;
         (self.is_standby() && !self.is_loading() && stream.shard == self.shard as usize)
             .then_some(stream)
     }
 
-    pub fn offset(self) -> u64 {
+    pub(crate) fn offset(self) -> u64 {
         self.info.value("master_repl_offset").unwrap_or(0)
     }
 
-    pub fn has_keys(self) -> bool {
+    pub(crate) fn has_keys(self) -> bool {
         self.is_loading() || DataSetSize::of(self.info).keys > 0
     }
 
-    pub fn permanent_keys(self) -> u64 {
+    pub(crate) fn permanent_keys(self) -> u64 {
         DataSetSize::of(self.info).permanent.unwrap_or(0)
     }
 
     /// The `min-replicas-to-write` value with which a demotion has blocked this server's writes, or
     /// `None` if they are not blocked.
-    pub fn fence(self) -> Option<u64> {
+    pub(crate) fn fence(self) -> Option<u64> {
         self.info
             .value(MIN_REPLICAS)
             .filter(|fence| *fence >= FIRST_FENCE)
@@ -107,7 +107,7 @@ impl RespondingServer<'_> {
 
     /// The command that blocks the server's writes by setting `min-replicas-to-write` to `fence`. A
     /// `fence` of 0 resumes them.
-    pub fn set_fence(self, fence: u64) -> SiteCommand {
+    pub(crate) fn set_fence(self, fence: u64) -> SiteCommand {
         let request = Request::Configure {
             name: MIN_REPLICAS.to_owned(),
             value: fence.to_string(),
@@ -117,7 +117,7 @@ impl RespondingServer<'_> {
 
     /// The command that cancels the promotion or demotion that the server's next restart would
     /// carry out, or `None` if none is pending.
-    pub fn withdrawal(self) -> Option<SiteCommand> {
+    pub(crate) fn withdrawal(self) -> Option<SiteCommand> {
         // A standby server announces its pod name as its address, because the process that it
         // replicates from (the feeder) identifies it by that name.
         let address = if self.is_standby() {
@@ -129,15 +129,15 @@ impl RespondingServer<'_> {
             .then(|| self.order(RoleChangeCommand::Withdraw(address.to_owned())))
     }
 
-    pub fn is_saving(self) -> bool {
+    pub(crate) fn is_saving(self) -> bool {
         self.info.truth("rdb_bgsave_in_progress") == Some(true)
     }
 
-    pub fn has_failed_to_save(self) -> bool {
+    pub(crate) fn has_failed_to_save(self) -> bool {
         self.info.text("rdb_last_bgsave_status") == Some("err")
     }
 
-    pub fn order(self, order: RoleChangeCommand) -> SiteCommand {
+    pub(crate) fn order(self, order: RoleChangeCommand) -> SiteCommand {
         SiteCommand::Order {
             address: self.server.address.clone(),
             run_id: self.info.text("run_id").unwrap_or_default().to_owned(),

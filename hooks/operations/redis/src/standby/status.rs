@@ -20,12 +20,12 @@ pub(super) const FENCE: &str = "999999";
 pub(super) struct ReplicationStatus<'a>(pub &'a InfoFields);
 
 impl<'a> ReplicationStatus<'a> {
-    pub fn query(address: &str) -> Query {
+    pub(crate) fn query(address: &str) -> Query {
         Query::redis(address, Request::RoleStatus)
     }
 
     /// The status of the server at an address, or why there is none.
-    pub fn at(address: &str, seen: &'a Observation) -> Result<Self, &'a str> {
+    pub(crate) fn at(address: &str, seen: &'a Observation) -> Result<Self, &'a str> {
         match seen.answer(&Self::query(address)) {
             Some(Ok(Answer::Redis(redis::Answer::Information(status)))) => Ok(Self(status)),
             Some(Err(unanswered)) => Err(&unanswered.why),
@@ -33,51 +33,51 @@ impl<'a> ReplicationStatus<'a> {
         }
     }
 
-    pub fn is_master(self) -> bool {
+    pub(crate) fn is_master(self) -> bool {
         self.0.text("role") == Some("master")
     }
 
-    pub fn is_standby(self) -> bool {
+    pub(crate) fn is_standby(self) -> bool {
         !self.is_master() && self.0.text(ANNOUNCED_IP) == Some(NOWHERE.0)
     }
 
-    pub fn is_fenced(self) -> bool {
+    pub(crate) fn is_fenced(self) -> bool {
         self.0.text(MIN_REPLICAS) == Some(FENCE)
     }
 
-    pub fn is_linked(self) -> bool {
+    pub(crate) fn is_linked(self) -> bool {
         self.0.text("master_link_status") == Some("up")
     }
 
     /// Whether the server is still loading data, so that its key count and offset are incomplete.
-    pub fn is_loading(self) -> bool {
+    pub(crate) fn is_loading(self) -> bool {
         self.0.truth("loading") == Some(true)
     }
 
     /// The address of the master that this server replicates from.
-    pub fn upstream(self) -> Option<String> {
+    pub(crate) fn upstream(self) -> Option<String> {
         let master = (self.0.text("master_host")?, self.0.value("master_port")?);
         (master != NOWHERE).then(|| address(master.0, master.1))
     }
 
-    pub fn offset(self) -> i64 {
+    pub(crate) fn offset(self) -> i64 {
         self.0.value("master_repl_offset").unwrap_or(0)
     }
 
     /// The number and key count of each database that has keys.
-    pub fn databases(self) -> impl Iterator<Item = (u32, u64)> {
+    pub(crate) fn databases(self) -> impl Iterator<Item = (u32, u64)> {
         self.0.all().filter_map(|(name, value)| {
             let keys = value.strip_prefix("keys=")?.split(',').next()?;
             Some((name.strip_prefix("db")?.parse().ok()?, keys.parse().ok()?))
         })
     }
 
-    pub fn keys(self) -> u64 {
+    pub(crate) fn keys(self) -> u64 {
         self.databases().map(|(_, keys)| keys).sum()
     }
 
     /// The number of all keys in a database, and of those without an expiry.
-    pub fn counts(self, database: u32) -> (u64, u64) {
+    pub(crate) fn counts(self, database: u32) -> (u64, u64) {
         let line = self.0.text(&format!("db{database}")).unwrap_or_default();
         let [keys, expiring] = ["keys", "expires"].map(|name| {
             field(line, name)
@@ -88,16 +88,16 @@ impl<'a> ReplicationStatus<'a> {
     }
 
     /// Whether this replica has failed to run a replicated command, so that its data may differ from its master's.
-    pub fn has_diverged(self) -> bool {
+    pub(crate) fn has_diverged(self) -> bool {
         self.0.value::<u64>("unexpected_error_replies") > Some(0)
     }
 
-    pub fn has_same_history(self, other: Self) -> bool {
+    pub(crate) fn has_same_history(self, other: Self) -> bool {
         self.0.text("master_replid") == other.0.text("master_replid")
     }
 
     /// Whether this server has every write that the server `other` has.
-    pub fn includes(self, other: Self) -> bool {
+    pub(crate) fn includes(self, other: Self) -> bool {
         // Add 1 to each offset so that no server counts as empty, because one that has loaded its
         // data from disk may have keys at offset 0.
         let extent =

@@ -51,7 +51,7 @@ struct Recording {
 
 /// What a server is to slots that move.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub enum Part {
+pub(crate) enum Part {
     /// It has them.
     Source,
     /// It gets them.
@@ -62,7 +62,7 @@ pub enum Part {
 
 /// Something that a server refused.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub struct Refusal {
+pub(crate) struct Refusal {
     /// The word for what is wrong, such as `LOADING`.
     pub word: String,
     /// With whom, where slots move.
@@ -184,7 +184,7 @@ fn party(address: &str) -> MigrationPeer {
 }
 
 /// All that servers of any version refuse of a request, or of slots that move if there is none, as the client tells it.
-pub fn refusals(request: Option<&Request>) -> BTreeSet<Refusal> {
+pub(crate) fn refusals(request: Option<&Request>) -> BTreeSet<Refusal> {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     let runtime = runtime.enable_all().build().unwrap();
     let recordings = VERSIONS.map(|text| serde_json::from_str::<Recording>(text).unwrap());

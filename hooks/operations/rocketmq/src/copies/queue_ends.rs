@@ -40,7 +40,7 @@ impl CommittedOffset {
 
     /// Whether the group would skip the next message.
     #[must_use]
-    pub fn is_beyond_end(&self) -> bool {
+    pub(crate) fn is_beyond_end(&self) -> bool {
         self.offset > self.stored.end
     }
 }

@@ -212,21 +212,21 @@ pub(super) enum MissingInput {
 }
 
 impl MissingInput {
-    pub fn pending(broker: &Broker, why: impl Into<String>) -> Self {
+    pub(crate) fn pending(broker: &Broker, why: impl Into<String>) -> Self {
         Self::Pending(RequestFailure {
             object: format!("pod {}", broker.pod),
             why: why.into(),
         })
     }
 
-    pub fn query(self) -> Option<Query> {
+    pub(crate) fn query(self) -> Option<Query> {
         match self {
             Self::Unasked(query) => Some(*query),
             Self::Pending(_) => None,
         }
     }
 
-    pub fn reason(self) -> RequestFailure {
+    pub(crate) fn reason(self) -> RequestFailure {
         match self {
             Self::Unasked(query) => RequestFailure {
                 object: format!("{query:?}"),
@@ -263,21 +263,21 @@ macro_rules! read {
 }
 
 impl<'a> CopyObservationReader<'a> {
-    pub fn log(self, broker: &Broker) -> Result<CommitLogExtent, MissingInput> {
+    pub(crate) fn log(self, broker: &Broker) -> Result<CommitLogExtent, MissingInput> {
         read!(self, Query::Log(broker.clone()), Log).copied()
     }
 
-    pub fn is_master(self, broker: &Broker) -> Result<bool, MissingInput> {
+    pub(crate) fn is_master(self, broker: &Broker) -> Result<bool, MissingInput> {
         read!(self, Query::IsMaster(broker.clone()), IsMaster).copied()
     }
 
-    pub fn volume(self, broker: &Broker) -> Result<&'a BrokerVolumeState, MissingInput> {
+    pub(crate) fn volume(self, broker: &Broker) -> Result<&'a BrokerVolumeState, MissingInput> {
         read!(self, Query::Volume(broker.clone()), Volume)
     }
 
     /// Waits until a broker's pod has scripts that are new enough for the copy operations, so that
     /// a restart of the broker would run them.
-    pub fn require_scripts(self, broker: &Broker) -> Result<(), MissingInput> {
+    pub(crate) fn require_scripts(self, broker: &Broker) -> Result<(), MissingInput> {
         let why = "it does not have the start scripts of chart 0.5.0 yet";
         let has_scripts = self.volume(broker)?.has_scripts;
         has_scripts
@@ -286,7 +286,7 @@ impl<'a> CopyObservationReader<'a> {
     }
 
     /// Waits until a broker with a fixed role could restart with controllers.
-    pub fn require_conversion_scripts(self, broker: &Broker) -> Result<(), MissingInput> {
+    pub(crate) fn require_conversion_scripts(self, broker: &Broker) -> Result<(), MissingInput> {
         let volume = self.volume(broker)?;
         if volume.has_fixed_role && !volume.can_convert {
             return Err(MissingInput::pending(
@@ -297,15 +297,15 @@ impl<'a> CopyObservationReader<'a> {
         Ok(())
     }
 
-    pub fn is_open(self, broker: &Broker) -> Result<bool, MissingInput> {
+    pub(crate) fn is_open(self, broker: &Broker) -> Result<bool, MissingInput> {
         read!(self, Query::IsOpen(broker.clone()), IsOpen).copied()
     }
 
-    pub fn pod(self, broker: &Broker) -> Result<BrokerPodState, MissingInput> {
+    pub(crate) fn pod(self, broker: &Broker) -> Result<BrokerPodState, MissingInput> {
         read!(self, Query::Pod(broker.clone()), Pod).copied()
     }
 
-    pub fn lineage(
+    pub(crate) fn lineage(
         self,
         logs: [(&Broker, CommitLogExtent); 2],
     ) -> Result<LogComparison, MissingInput> {
@@ -313,15 +313,18 @@ impl<'a> CopyObservationReader<'a> {
         read!(self, Query::Lineage(Box::new(logs)), Lineage).copied()
     }
 
-    pub fn paths(self, query: Query) -> Result<&'a BTreeSet<String>, MissingInput> {
+    pub(crate) fn paths(self, query: Query) -> Result<&'a BTreeSet<String>, MissingInput> {
         read!(self, query, Paths)
     }
 
-    pub fn record(self, broker: &Broker) -> Result<Option<&'a MasterElectionState>, MissingInput> {
+    pub(crate) fn record(
+        self,
+        broker: &Broker,
+    ) -> Result<Option<&'a MasterElectionState>, MissingInput> {
         read!(self, Query::Record(broker.name.clone()), Record).map(Option::as_ref)
     }
 
-    pub fn comparison(
+    pub(crate) fn comparison(
         self,
         replica: &Broker,
         master: &Broker,
@@ -340,7 +343,7 @@ impl<'a> CopyObservationReader<'a> {
             })
     }
 
-    pub fn positions(self, broker: &Broker) -> Result<&'a [CommittedOffset], MissingInput> {
+    pub(crate) fn positions(self, broker: &Broker) -> Result<&'a [CommittedOffset], MissingInput> {
         read!(self, Query::Positions(broker.clone()), Positions)?
             .as_deref()
             .ok_or_else(|| MissingInput::pending(broker, "reading its consumer offsets"))

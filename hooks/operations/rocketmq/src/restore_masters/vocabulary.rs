@@ -135,7 +135,7 @@ impl<'a> RestoreObservationReader<'a> {
         .ok_or_else(missing)
     }
 
-    pub fn unready(self) -> Result<&'a [UnreadyMaster], RequestFailure> {
+    pub(crate) fn unready(self) -> Result<&'a [UnreadyMaster], RequestFailure> {
         self.read(&Query::UnreadyMasters, |answer| {
             if let RestoreQueryAnswer::Unready(masters) = answer {
                 Some(masters.as_slice())
@@ -145,7 +145,7 @@ impl<'a> RestoreObservationReader<'a> {
         })
     }
 
-    pub fn log_end(self, broker: &Broker) -> Result<i64, RequestFailure> {
+    pub(crate) fn log_end(self, broker: &Broker) -> Result<i64, RequestFailure> {
         self.read(&Query::LogEnd(broker.clone()), |answer| {
             if let RestoreQueryAnswer::LogEnd(end)
             | RestoreQueryAnswer::Partial { log_end: end, .. }
@@ -160,7 +160,7 @@ impl<'a> RestoreObservationReader<'a> {
 
     /// The offset at which a broker's commit log starts, or 0 if the broker has every message
     /// within the retention period.
-    pub fn log_start(self, broker: &Broker) -> u64 {
+    pub(crate) fn log_start(self, broker: &Broker) -> u64 {
         match self.0.answer(&Query::LogEnd(broker.clone())) {
             Some(Ok(RestoreQueryAnswer::Partial { log_start, .. })) => *log_start,
             _ => 0,
@@ -168,14 +168,14 @@ impl<'a> RestoreObservationReader<'a> {
     }
 
     /// How many bytes at the end of its log a broker cannot serve, if any.
-    pub fn unreadable(self, broker: &Broker) -> Option<u64> {
+    pub(crate) fn unreadable(self, broker: &Broker) -> Option<u64> {
         match self.0.answer(&Query::LogEnd(broker.clone()))? {
             Ok(RestoreQueryAnswer::Unreadable { bytes, .. }) => Some(*bytes),
             _ => None,
         }
     }
 
-    pub fn is_empty(self, broker: &Broker) -> Result<bool, RequestFailure> {
+    pub(crate) fn is_empty(self, broker: &Broker) -> Result<bool, RequestFailure> {
         self.read(&Query::IsEmpty(broker.clone()), |answer| {
             if let RestoreQueryAnswer::IsEmpty(is_empty) = answer {
                 Some(*is_empty)
@@ -185,11 +185,11 @@ impl<'a> RestoreObservationReader<'a> {
         })
     }
 
-    pub fn parts(self, broker: &Broker) -> Result<&'a BTreeSet<String>, RequestFailure> {
+    pub(crate) fn parts(self, broker: &Broker) -> Result<&'a BTreeSet<String>, RequestFailure> {
         self.paths(&Query::Parts(broker.clone()))
     }
 
-    pub fn paths(self, query: &Query) -> Result<&'a BTreeSet<String>, RequestFailure> {
+    pub(crate) fn paths(self, query: &Query) -> Result<&'a BTreeSet<String>, RequestFailure> {
         self.read(query, |answer| {
             if let RestoreQueryAnswer::Parts(parts) = answer {
                 Some(parts)
@@ -199,7 +199,7 @@ impl<'a> RestoreObservationReader<'a> {
         })
     }
 
-    pub fn unsynced_topics(
+    pub(crate) fn unsynced_topics(
         self,
         broker: &Broker,
     ) -> Result<&'a BTreeMap<String, u32>, RequestFailure> {

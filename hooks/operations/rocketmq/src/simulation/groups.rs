@@ -156,7 +156,7 @@ impl SimulatedCluster {
 
     /// Puts messages into a queue of a topic of a broker.
     #[must_use]
-    pub fn with_queue(mut self, pod: &str, topic: &str, queue: u32, messages: i64) -> Self {
+    pub(crate) fn with_queue(mut self, pod: &str, topic: &str, queue: u32, messages: i64) -> Self {
         if let Some(broker) = self.at(pod) {
             broker.queues.fill(topic, queue, messages);
         }

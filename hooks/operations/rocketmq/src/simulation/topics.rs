@@ -207,7 +207,7 @@ impl TopicTransferSimulation {
 
     /// Gives a master a group.
     #[must_use]
-    pub fn with_group(mut self, name: &str, group: &str, retries: u32) -> Self {
+    pub(crate) fn with_group(mut self, name: &str, group: &str, retries: u32) -> Self {
         if let Some(master) = self.at(name) {
             let group = metadata::group(group, retries);
             master.metadata.groups.insert(group.name.clone(), group);
@@ -283,8 +283,7 @@ impl TopicTransferSimulation {
     }
 
     /// Gives a master a replica that has the queues of a deleted topic.
-    #[cfg(test)]
-    pub(crate) fn with_stale_queues(mut self, name: &str, topic: &str) -> Self {
+    pub fn with_stale_queues(mut self, name: &str, topic: &str) -> Self {
         if let Some(master) = self.at(name) {
             master.copies = Some([topic.to_owned()].into());
         }

@@ -31,7 +31,7 @@ pub(crate) fn queries<'a>(
 ///
 /// # Errors
 /// A problem that names the key and the servers that disagree.
-pub fn agreed(
+pub(crate) fn agreed(
     sources: &[String],
     namespace: &str,
     view: ObservationReader<'_>,

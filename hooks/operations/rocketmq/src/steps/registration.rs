@@ -14,7 +14,7 @@ use crate::vocabulary::Query;
 
 /// The queries that show whether every name server lists every broker and topic.
 #[must_use]
-pub fn queries(scene: &PlanContext) -> Vec<Query> {
+pub(crate) fn queries(scene: &PlanContext) -> Vec<Query> {
     let servers = scene
         .name_servers
         .iter()

@@ -102,7 +102,7 @@ impl BrokerGroupFilter {
 
     /// Describes the selection for messages.
     #[must_use]
-    pub fn described(&self) -> String {
+    pub(crate) fn described(&self) -> String {
         let mut parts = Vec::new();
         parts.extend(self.cluster.as_ref().map(|name| format!("cluster {name}")));
         parts.extend(
@@ -119,7 +119,7 @@ impl BrokerGroupFilter {
 
 /// All masters that name servers list.
 #[must_use]
-pub fn masters(lists: &[&ClusterInfo]) -> Vec<Broker> {
+pub(crate) fn masters(lists: &[&ClusterInfo]) -> Vec<Broker> {
     let mut found: BTreeMap<String, Broker> = BTreeMap::new();
     for (name, group) in lists.iter().flat_map(|list| &list.brokers) {
         let Some(address) = group.addresses.get(&0) else {

@@ -10,7 +10,7 @@ use crate::query::Query;
 
 /// The query for the pods of a cluster.
 #[must_use]
-pub fn ask_pods(cluster: &str) -> Query {
+pub(crate) fn ask_pods(cluster: &str) -> Query {
     Query::Kubernetes(kubernetes::Query::Pods {
         cluster: cluster.to_owned(),
     })
@@ -18,13 +18,13 @@ pub fn ask_pods(cluster: &str) -> Query {
 
 /// The query for the inventory of a cluster.
 #[must_use]
-pub fn ask_inventory(cluster: &str) -> Query {
+pub(crate) fn ask_inventory(cluster: &str) -> Query {
     Query::Inventory(cluster.to_owned())
 }
 
 /// The query for the StatefulSets of a cluster.
 #[must_use]
-pub fn ask_stateful_sets(cluster: &str) -> Query {
+pub(crate) fn ask_stateful_sets(cluster: &str) -> Query {
     Query::Kubernetes(kubernetes::Query::StatefulSets {
         cluster: cluster.to_owned(),
     })
@@ -32,7 +32,7 @@ pub fn ask_stateful_sets(cluster: &str) -> Query {
 
 /// The query for the PVCs of a cluster.
 #[must_use]
-pub fn ask_claims(cluster: &str) -> Query {
+pub(crate) fn ask_claims(cluster: &str) -> Query {
     Query::Kubernetes(kubernetes::Query::Claims {
         cluster: cluster.to_owned(),
     })
@@ -69,7 +69,7 @@ pub(super) fn log_end_request(version: ProductVersion) -> Request {
 
 /// The query for a ConfigMap.
 #[must_use]
-pub fn ask_config_map(name: &str) -> Query {
+pub(crate) fn ask_config_map(name: &str) -> Query {
     Query::Kubernetes(kubernetes::Query::ConfigMap {
         name: name.to_owned(),
     })
@@ -77,7 +77,7 @@ pub fn ask_config_map(name: &str) -> Query {
 
 /// The queries that the view needs about a name server's brokers and topics.
 #[must_use]
-pub fn ask_name_server(address: &str) -> [Query; 2] {
+pub(crate) fn ask_name_server(address: &str) -> [Query; 2] {
     [
         Query::rocketmq(address, rocketmq::Request::ClusterInfo),
         Query::rocketmq(address, rocketmq::Request::TopicList),

@@ -225,7 +225,7 @@ impl Simulation for Group {
     }
 }
 
-pub fn desired(discards: bool) -> DesiredRelease {
+pub(crate) fn desired(discards: bool) -> DesiredRelease {
     with_groups(1, discards)
 }
 

@@ -49,9 +49,9 @@ macro_rules! kinds {
 
         impl FindingKind {
             #[cfg(test)]
-            pub const ALL: &[Self] = &[$(Self::$kind),*];
+            pub(crate) const ALL: &[Self] = &[$(Self::$kind),*];
 
-            pub const fn definition(self) -> FindingDefinition {
+            pub(crate) const fn definition(self) -> FindingDefinition {
                 match self {
                     $(Self::$kind => FindingDefinition {
                         id: $id, severity: Severity::$severity, nature: FindingRelation::$nature, title: $title, title_zh: $zh,

@@ -62,7 +62,7 @@ fn program() -> &'static str {
 
 impl ReleaseSnapshot {
     /// Returns the release argument for CLI commands.
-    pub fn reference(&self) -> String {
+    pub(crate) fn reference(&self) -> String {
         release_reference(
             &self.desired.chart,
             &self.desired.release,
@@ -72,7 +72,7 @@ impl ReleaseSnapshot {
 
     /// Builds a midships CLI command for this release. `rest` is appended after the release
     /// argument.
-    pub fn cli(&self, command: &str, rest: &str) -> String {
+    pub(crate) fn cli(&self, command: &str, rest: &str) -> String {
         let words = format!("{} {command} {} {rest}", program(), self.reference());
         format!(
             "{} -n {}{}",
@@ -83,7 +83,7 @@ impl ReleaseSnapshot {
     }
 
     /// A kubectl command in the release's namespace.
-    pub fn kubectl(&self, words: &str) -> String {
+    pub(crate) fn kubectl(&self, words: &str) -> String {
         format!(
             "kubectl -n {}{} {words}",
             self.desired.namespace,
@@ -92,7 +92,7 @@ impl ReleaseSnapshot {
     }
 
     /// A Helm command for this release.
-    pub fn helm_command(&self, command: &str, rest: &str) -> String {
+    pub(crate) fn helm_command(&self, command: &str, rest: &str) -> String {
         format!(
             "helm {command} {} {rest} -n {}{}",
             self.desired.release,
@@ -103,12 +103,12 @@ impl ReleaseSnapshot {
 
     /// Suggests the command that runs the post-upgrade Job again, which works with every deployment
     /// tool.
-    pub fn reconcile(&self, advice: &str) -> Remedy {
+    pub(crate) fn reconcile(&self, advice: &str) -> Remedy {
         Remedy::fix(advice, self.cli("reconcile", ""))
     }
 
     /// Suggests the command that shows the log of a pod.
-    pub fn read_log(&self, advice: &str, pod: &str) -> Remedy {
+    pub(crate) fn read_log(&self, advice: &str, pod: &str) -> Remedy {
         Remedy::inspect(
             advice,
             self.kubectl(&format!("logs {pod} --all-containers --tail 30")),
@@ -116,7 +116,7 @@ impl ReleaseSnapshot {
     }
 
     /// Suggests the command that lists the release's pods with their nodes.
-    pub fn list_pods(&self, advice: &str) -> Remedy {
+    pub(crate) fn list_pods(&self, advice: &str) -> Remedy {
         Remedy::inspect(
             advice,
             self.kubectl(&format!(
@@ -127,7 +127,7 @@ impl ReleaseSnapshot {
     }
 
     /// Whether the Helm client deploys the release. Argo CD keeps no Helm record, and Flux would undo a manual change.
-    pub fn is_from_helm(&self) -> bool {
+    pub(crate) fn is_from_helm(&self) -> bool {
         !self.helm.revisions.is_empty()
             && self.list().is_none()
             && self
@@ -138,7 +138,7 @@ impl ReleaseSnapshot {
     }
 
     /// Builds a `kubectl exec` command that runs `words` in a container.
-    pub fn exec(&self, pod: &str, container: &str, words: &str) -> String {
+    pub(crate) fn exec(&self, pod: &str, container: &str, words: &str) -> String {
         self.kubectl(&format!(
             "exec {} -c {} -- {words}",
             quote(pod),
@@ -148,7 +148,7 @@ impl ReleaseSnapshot {
 
     /// Builds a command that runs the server's own CLI in a container, with the release's
     /// credentials.
-    pub fn client(&self, pod: &str, container: &str, words: &[&str]) -> String {
+    pub(crate) fn client(&self, pod: &str, container: &str, words: &[&str]) -> String {
         let words: Vec<_> = words.iter().map(|word| quote(word)).collect();
         self.exec(
             pod,
@@ -169,7 +169,7 @@ impl ReleaseSnapshot {
 
     /// Suggests the command that applies the current manifests again. Unless `needs_hooks` is set,
     /// the hooks run only after the apply, because a pre-upgrade Job may need the broken object.
-    pub fn reapply(&self, advice: &str, needs_hooks: bool) -> Remedy {
+    pub(crate) fn reapply(&self, advice: &str, needs_hooks: bool) -> Remedy {
         let tracked = self
             .maps
             .iter()
@@ -203,7 +203,7 @@ impl ReleaseSnapshot {
     }
 
     /// Suggests the command that rolls back to a Helm revision, with hooks.
-    pub fn roll_back(&self, advice: &str, revision: Option<u64>) -> Remedy {
+    pub(crate) fn roll_back(&self, advice: &str, revision: Option<u64>) -> Remedy {
         match revision.filter(|_| self.is_from_helm()) {
             Some(revision) => Remedy::fix(
                 advice,
@@ -221,7 +221,7 @@ impl ReleaseSnapshot {
 
     /// Returns the Helm revision whose manifests are in the cluster. If Helm has dropped it from
     /// the history, returns the last successful revision, which is the rollback to it.
-    pub fn applied_revision(&self) -> Option<u64> {
+    pub(crate) fn applied_revision(&self) -> Option<u64> {
         let is_kept = |number: &u64| self.helm.revisions.iter().any(|(kept, _)| kept == number);
         self.revision
             .filter(is_kept)
@@ -229,7 +229,7 @@ impl ReleaseSnapshot {
     }
 
     /// The last revision that succeeded.
-    pub fn deployed_revision(&self) -> Option<u64> {
+    pub(crate) fn deployed_revision(&self) -> Option<u64> {
         let mut newest_first = self.helm.revisions.iter().rev();
         newest_first
             .find(|(_, status)| ["deployed", "superseded"].contains(&status.as_str()))
@@ -238,7 +238,7 @@ impl ReleaseSnapshot {
 
     /// Builds a `helm upgrade` command with the given `--set` flags. Returns `None` if Helm does
     /// not deploy the release, or for a parent chart or an offering, whose field paths differ.
-    pub fn upgrade(&self, flags: &str) -> Option<String> {
+    pub(crate) fn upgrade(&self, flags: &str) -> Option<String> {
         let (chart, version) = (&self.desired.chart, quote(&self.desired.chart_version));
         (self.is_from_helm() && self.helm.chart == *chart).then(|| {
             let is_edited = |it: &RenderedObject| !it.live.is_null() && !differences(&it.wanted, &it.live, true).is_empty();
@@ -251,7 +251,7 @@ impl ReleaseSnapshot {
     }
 
     /// Suggests the command that sets one field of the Helm values.
-    pub fn set_value(&self, advice: &str, field: &str, value: &str) -> Remedy {
+    pub(crate) fn set_value(&self, advice: &str, field: &str, value: &str) -> Remedy {
         if let Some(command) =
             self.upgrade(&format!(" --set {}", quote(&format!("{field}={value}"))))
         {
@@ -268,7 +268,7 @@ impl ReleaseSnapshot {
     }
 
     /// Suggests the command that doubles a quantity in the Helm values.
-    pub fn double(&self, advice: &str, field: &str) -> Remedy {
+    pub(crate) fn double(&self, advice: &str, field: &str) -> Remedy {
         self.double_from(advice, field, None)
     }
 
@@ -290,7 +290,7 @@ impl ReleaseSnapshot {
 
     /// Suggests the command that expands a full data volume. The new size is computed from the
     /// PVC's size, because an autoscaler may have expanded the PVC beyond the size in the values.
-    pub fn expand(&self, pod: &str) -> Remedy {
+    pub(crate) fn expand(&self, pod: &str) -> Remedy {
         let section = self.section(pod);
         if self
             .values()

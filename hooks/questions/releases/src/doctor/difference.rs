@@ -39,7 +39,7 @@ pub(super) struct FieldDifference {
 
 impl FieldDifference {
     /// Returns the JSON Patch operation that restores the rendered value.
-    pub fn undo(&self) -> Value {
+    pub(crate) fn undo(&self) -> Value {
         match (&self.wanted, &self.live) {
             (Value::Null, _) => json!({"op": "remove", "path": self.pointer}),
             (value, Value::Null) => json!({"op": "add", "path": self.pointer, "value": value}),
@@ -48,13 +48,13 @@ impl FieldDifference {
     }
 
     /// Whether the field was added to the live object, and is not in the rendered manifest.
-    pub fn is_addition(&self) -> bool {
+    pub(crate) fn is_addition(&self) -> bool {
         self.wanted.is_null()
     }
 
     /// Whether applying the manifest again would keep this difference, or fail on it. An apply
     /// keeps added fields, and identifies ports and mounts by the keys listed here.
-    pub fn survives_apply(&self) -> bool {
+    pub(crate) fn survives_apply(&self) -> bool {
         let key = self.pointer.rsplit('/').next().unwrap_or_default();
         let is_identity = ["port", "containerPort", "protocol", "mountPath"].contains(&key);
         // A renamed list item counts too: an apply would add the item again under its old name, and
@@ -64,7 +64,7 @@ impl FieldDifference {
     }
 
     /// Whether the live value is a number below the rendered one.
-    pub fn is_lower(&self) -> bool {
+    pub(crate) fn is_lower(&self) -> bool {
         self.live
             .as_u64()
             .zip(self.wanted.as_u64())

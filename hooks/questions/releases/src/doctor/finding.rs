@@ -95,18 +95,18 @@ pub(super) struct Remedy {
 
 impl Remedy {
     /// Prepends `command` to the suggested shell command, so that it runs first.
-    pub fn after(mut self, command: &str) -> Self {
+    pub(crate) fn after(mut self, command: &str) -> Self {
         self.command = format!("{command} && {}", self.command);
         self
     }
 
     /// Advice that no command helps to follow.
-    pub fn advise(advice: impl Into<String>) -> Self {
+    pub(crate) fn advise(advice: impl Into<String>) -> Self {
         Self::inspect(advice, String::new())
     }
 
     /// Drops the command unless it fixes the fault.
-    pub fn only_fix(self) -> Self {
+    pub(crate) fn only_fix(self) -> Self {
         if self.is_fix {
             self
         } else {
@@ -115,7 +115,7 @@ impl Remedy {
     }
 
     /// A command that fixes the fault.
-    pub fn fix(advice: impl Into<String>, command: String) -> Self {
+    pub(crate) fn fix(advice: impl Into<String>, command: String) -> Self {
         Self {
             advice: advice.into(),
             command,
@@ -124,7 +124,7 @@ impl Remedy {
     }
 
     /// A command that only shows more information, or that is not safe to run automatically.
-    pub fn inspect(advice: impl Into<String>, command: String) -> Self {
+    pub(crate) fn inspect(advice: impl Into<String>, command: String) -> Self {
         Self {
             advice: advice.into(),
             command,

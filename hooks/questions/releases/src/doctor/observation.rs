@@ -104,7 +104,11 @@ pub(super) struct ReleaseSnapshot {
 
 impl ReleaseSnapshot {
     /// Reads the objects of a release, and records in `found` the parts that could not be read.
-    pub async fn read(api: &dyn DynApi, place: &ReleaseRef, found: &mut Diagnosis) -> Result<Self> {
+    pub(crate) async fn read(
+        api: &dyn DynApi,
+        place: &ReleaseRef,
+        found: &mut Diagnosis,
+    ) -> Result<Self> {
         let map = async |suffix| {
             let name = format!("{}-{suffix}", place.full_name);
             place
@@ -201,7 +205,7 @@ impl ReleaseSnapshot {
     }
 
     /// Reads the release's rendered objects, and the endpoints and Secrets that they refer to.
-    pub async fn read_rendered(
+    pub(crate) async fn read_rendered(
         &mut self,
         api: &dyn DynApi,
         place: &ReleaseRef,
@@ -269,7 +273,7 @@ impl ReleaseSnapshot {
 
     /// Returns the ConfigMap in which the chart lists its objects, unless Helm applied the release
     /// last. Helm and Argo CD can each take a release over from the other.
-    pub fn list(&self) -> Option<&ConfigMap> {
+    pub(crate) fn list(&self) -> Option<&ConfigMap> {
         let list = self.map("objects")?;
         let applied = self.map("after").and_then(|map| input_of(map).ok());
         // The ConfigMap alone does not prove that Argo CD applied the release: Helm also renders it
@@ -285,7 +289,7 @@ impl ReleaseSnapshot {
     }
 
     /// The `KEY = VALUE` lines of a file in the ConfigMap `FULLNAME-SUFFIX`, as it was rendered.
-    pub fn settings(&self, suffix: &str, file: &str) -> BTreeMap<&str, &str> {
+    pub(crate) fn settings(&self, suffix: &str, file: &str) -> BTreeMap<&str, &str> {
         let name = self.object(suffix);
         let map = self
             .objects
@@ -307,13 +311,13 @@ impl ReleaseSnapshot {
     }
 
     /// The text under a key of a Secret, without the trailing newline that servers ignore.
-    pub fn secret(&self, name: &str, key: &str) -> Option<&str> {
+    pub(crate) fn secret(&self, name: &str, key: &str) -> Option<&str> {
         let content = self.secrets.get(name)?.as_ref()?.data.as_ref()?.get(key)?;
         Some(std::str::from_utf8(&content.0).ok()?.trim_end_matches('\n'))
     }
 
     /// Deserializes the values into the chart's typed values struct.
-    pub fn typed<V: DeserializeOwned>(&self) -> Result<DesiredRelease<V>> {
+    pub(crate) fn typed<V: DeserializeOwned>(&self) -> Result<DesiredRelease<V>> {
         serde_json::from_value(json!(self.desired)).map_err(|error| {
             UserFacingError::unusable(format!(
                 "the values are not those of this version of midships: {error}"
@@ -323,7 +327,7 @@ impl ReleaseSnapshot {
 
     /// Whether a pod is ready and runs the current pod template. Other pods are expected to differ
     /// from the Helm values, so they are not checked for drift.
-    pub fn is_current(&self, name: &str) -> bool {
+    pub(crate) fn is_current(&self, name: &str) -> bool {
         self.is_ready(name)
             && self.sets.iter().flatten().all(|set| {
                 let mut own = self.members(set).filter(|pod| pod.name_any() == name);
@@ -332,13 +336,13 @@ impl ReleaseSnapshot {
     }
 
     /// The pods for which [`Self::is_current`] holds.
-    pub fn current_pods(&self) -> impl Iterator<Item = &Pod> {
+    pub(crate) fn current_pods(&self) -> impl Iterator<Item = &Pod> {
         let pods = self.pods.iter();
         pods.filter(|pod| self.is_current(&pod.name_any()))
     }
 
     /// The top-level section of the values that has a pod's `storage`.
-    pub fn section(&self, name: &str) -> &'static str {
+    pub(crate) fn section(&self, name: &str) -> &'static str {
         let pod = self.pods.iter().find(|pod| pod.name_any() == name);
         match pod.and_then(section_of) {
             None | Some("server") => "persistence",
@@ -348,7 +352,7 @@ impl ReleaseSnapshot {
 
     /// Whether another pod of the same broker group or StatefulSet is ready, and so may hold this
     /// pod's data.
-    pub fn has_ready_peer(&self, name: &str) -> bool {
+    pub(crate) fn has_ready_peer(&self, name: &str) -> bool {
         let group = |pod: &Pod| {
             labelled(&pod.metadata, "midships/group")
                 .unwrap_or(set_of(pod))
@@ -365,7 +369,7 @@ impl ReleaseSnapshot {
     }
 
     /// Whether every pod exists and is ready.
-    pub fn is_complete(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         let wanted = self
             .sets
             .iter()
@@ -395,7 +399,7 @@ impl ReleaseSnapshot {
 
     /// Infers from the scheduler's messages which pods cannot be scheduled because of their
     /// volume's node. This is for callers who may not read PVs or Nodes.
-    pub fn stranded_by_scheduler(&self) -> Vec<StrandedPod> {
+    pub(crate) fn stranded_by_scheduler(&self) -> Vec<StrandedPod> {
         let is_about_node = self.blockers.iter().any(|blocker| {
             blocker.reason == "Unschedulable"
                 && blocker.is_about_volume_node()
@@ -419,7 +423,7 @@ impl ReleaseSnapshot {
 
     /// Reads the addresses and credentials for querying the servers. Pods on dead nodes are
     /// skipped, because connections to them would only time out.
-    pub async fn reach(
+    pub(crate) async fn reach(
         &self,
         api: &dyn DynApi,
         place: &ReleaseRef,
@@ -431,35 +435,39 @@ impl ReleaseSnapshot {
 
     /// The release's product family (Redis, RabbitMQ or RocketMQ), or `None` if its chart only runs
     /// an operation and has no servers.
-    pub fn family(&self) -> Option<&'static Family> {
+    pub(crate) fn family(&self) -> Option<&'static Family> {
         families::of_chart(&self.desired.chart)
     }
 
     /// The typed view of the applied values.
-    pub fn values(&self) -> ReleaseValues<'_> {
+    pub(crate) fn values(&self) -> ReleaseValues<'_> {
         self.desired.view()
     }
 
     /// Reads a field of `alerts.thresholds`, which `doctor` shares with the Prometheus alerts.
     /// Returns `default` for older releases, which lack those values.
-    pub fn threshold<'a>(&'a self, field: fn(Thresholds<'a>) -> Option<u64>, default: u32) -> u64 {
+    pub(crate) fn threshold<'a>(
+        &'a self,
+        field: fn(Thresholds<'a>) -> Option<u64>,
+        default: u32,
+    ) -> u64 {
         field(self.values().alerts().thresholds()).unwrap_or(default.into())
     }
 
     /// The name `FULLNAME-SUFFIX`.
-    pub fn object(&self, suffix: &str) -> String {
+    pub(crate) fn object(&self, suffix: &str) -> String {
         format!("{}-{suffix}", self.desired.full_name)
     }
 
     /// The ConfigMap `FULLNAME-SUFFIX`.
-    pub fn map(&self, suffix: &str) -> Option<&ConfigMap> {
+    pub(crate) fn map(&self, suffix: &str) -> Option<&ConfigMap> {
         self.maps
             .iter()
             .find(|map| map.name_any() == self.object(suffix))
     }
 
     /// Returns the value of a key in the ConfigMap that holds the operations lease.
-    pub fn lease(&self, key: &str) -> Option<&str> {
+    pub(crate) fn lease(&self, key: &str) -> Option<&str> {
         self.map("operations")?
             .data
             .as_ref()?
@@ -468,26 +476,26 @@ impl ReleaseSnapshot {
     }
 
     /// The pods of a component.
-    pub fn pods_of(&self, component: &str) -> impl Iterator<Item = &Pod> {
+    pub(crate) fn pods_of(&self, component: &str) -> impl Iterator<Item = &Pod> {
         self.pods
             .iter()
             .filter(move |pod| labelled(&pod.metadata, "midships/component") == Some(component))
     }
 
     /// The pods of a StatefulSet.
-    pub fn members<'a>(&'a self, set: &'a StatefulSet) -> impl Iterator<Item = &'a Pod> {
+    pub(crate) fn members<'a>(&'a self, set: &'a StatefulSet) -> impl Iterator<Item = &'a Pod> {
         self.pods.iter().filter(|pod| set_of(pod) == set.name_any())
     }
 
     /// Whether a pod exists and is ready.
-    pub fn is_ready(&self, name: &str) -> bool {
+    pub(crate) fn is_ready(&self, name: &str) -> bool {
         self.pods
             .iter()
             .any(|pod| pod.name_any() == name && has_condition(pod, "Ready"))
     }
 
     /// Returns the name of the pod's node if that node is down.
-    pub fn dead_node<'a>(&self, pod: &'a Pod) -> Option<&'a str> {
+    pub(crate) fn dead_node<'a>(&self, pod: &'a Pod) -> Option<&'a str> {
         let name = pod.spec.as_ref()?.node_name.as_deref()?;
         let is_dead = match self.nodes.iter().find(|node| node.name_any() == name) {
             Some(node) => !nodes::is_ready(node),

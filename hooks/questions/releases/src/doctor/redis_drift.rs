@@ -37,7 +37,7 @@ pub(super) struct WantedSettings {
 }
 
 impl WantedSettings {
-    pub fn of(seen: &ReleaseSnapshot) -> Result<Self> {
+    pub(crate) fn of(seen: &ReleaseSnapshot) -> Result<Self> {
         let mut desired = match seen.desired.chart.as_str() {
             redis::CHART => DesiredRelease::of_single(&seen.typed()?, None),
             redis_cluster::CHART => {
@@ -78,7 +78,7 @@ impl WantedSettings {
         })
     }
 
-    pub fn names(&self) -> Vec<String> {
+    pub(crate) fn names(&self) -> Vec<String> {
         self.enforced
             .keys()
             .chain(self.others.keys())

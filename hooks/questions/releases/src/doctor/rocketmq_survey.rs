@@ -35,18 +35,18 @@ pub(super) struct ClusterSnapshot {
 }
 
 impl ClusterSnapshot {
-    pub fn view(&self) -> ObservationReader<'_> {
+    pub(crate) fn view(&self) -> ObservationReader<'_> {
         ObservationReader::new(&self.answers)
     }
 
     /// Builds the operation that creates the topics and consumer groups from the Helm values, as
     /// the `reconcile` command runs it.
-    pub fn declaration(&self) -> DeclareTopics {
+    pub(crate) fn declaration(&self) -> DeclareTopics {
         DeclareTopics::new(self.desired.clone(), Phase::After)
     }
 
     /// The brokers that report themselves as masters (broker ID 0).
-    pub fn masters(&self) -> impl Iterator<Item = &Broker> {
+    pub(crate) fn masters(&self) -> impl Iterator<Item = &Broker> {
         self.desired.brokers.iter().filter(|broker| {
             self.view()
                 .settings(&broker.address)

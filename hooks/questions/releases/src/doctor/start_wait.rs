@@ -14,7 +14,7 @@ pub(super) struct PeerWait {
 
 impl PeerWait {
     /// Parses log lines, oldest first. Returns `None` unless the pod is still waiting for peers.
-    pub fn of_log<'a>(lines: impl DoubleEndedIterator<Item = &'a str>) -> Option<Self> {
+    pub(crate) fn of_log<'a>(lines: impl DoubleEndedIterator<Item = &'a str>) -> Option<Self> {
         let mut current = lines.rev().take_while(|line| !line.ends_with(ENDED));
         let line = current.find(|line| line.contains(SCRIPT) && line.ends_with(CONSENT))?;
         let (pods, rest) = line.strip_prefix("waiting for ")?.split_once(": ")?;

@@ -32,7 +32,7 @@ pub(super) struct VolumeListing {
 }
 
 impl VolumeListing {
-    pub async fn read(
+    pub(crate) async fn read(
         client: &Client,
         pod: &str,
         tables: &BrokerMetadata,
@@ -71,17 +71,17 @@ impl VolumeListing {
         listing
     }
 
-    pub fn has(&self, topic: &str, id: u32) -> bool {
+    pub(crate) fn has(&self, topic: &str, id: u32) -> bool {
         self.topics.get(topic).is_some_and(|ids| ids.contains(&id))
     }
 
     /// The IDs of each topic's queues.
-    pub fn topics(&self) -> &BTreeMap<String, Vec<u32>> {
+    pub(crate) fn topics(&self) -> &BTreeMap<String, Vec<u32>> {
         &self.topics
     }
 
     /// The queues that `other` lacks.
-    pub fn beyond(&self, other: &Self) -> Vec<(&str, u32)> {
+    pub(crate) fn beyond(&self, other: &Self) -> Vec<(&str, u32)> {
         let queues = self
             .topics
             .iter()
@@ -94,7 +94,7 @@ impl VolumeListing {
     /// Whether a consume queue of `topic` was removed although the topic was not deleted. Before
     /// RocketMQ 5.2, an empty directory does not count, because deleting a topic can leave it
     /// behind.
-    pub fn is_thinned(&self, topic: &str, tables: &BrokerMetadata) -> bool {
+    pub(crate) fn is_thinned(&self, topic: &str, tables: &BrokerMetadata) -> bool {
         self.thinned.contains(topic)
             && (tables.is_at_least(5, 2)
                 || self.topics.get(topic).is_some_and(|ids| !ids.is_empty()))

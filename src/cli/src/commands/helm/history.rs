@@ -14,7 +14,7 @@ use crate::set_values::{self, ValueSyntax};
 
 /// The output of `helm history`.
 #[derive(Debug, PartialEq)]
-pub struct History {
+pub(crate) struct History {
     /// The revisions since the last uninstall, oldest first.
     pub revisions: Vec<Value>,
     /// Whether Helm keeps revisions of an earlier release of the same name.
@@ -23,7 +23,7 @@ pub struct History {
 
 impl History {
     /// Reads the history, which is empty if the release does not exist.
-    pub fn read(tools: &ClusterCommandBuilder, name: &str) -> Result<Self, Error> {
+    pub(crate) fn read(tools: &ClusterCommandBuilder, name: &str) -> Result<Self, Error> {
         let mut revisions = match try_output(&mut tools.helm(&["history", name, "--output=json"]))?
         {
             Ok(history) => items(parse_json_output(&history)?),
@@ -45,7 +45,11 @@ impl History {
     }
 
     /// Fails while another Helm command is changing the release, or after one was killed.
-    pub fn require_idle(&self, tools: &ClusterCommandBuilder, name: &str) -> Result<(), Error> {
+    pub(crate) fn require_idle(
+        &self,
+        tools: &ClusterCommandBuilder,
+        name: &str,
+    ) -> Result<(), Error> {
         let status = self
             .revisions
             .last()
@@ -61,7 +65,7 @@ impl History {
     }
 
     /// The last successful revision.
-    pub fn successful(&self) -> Option<&Value> {
+    pub(crate) fn successful(&self) -> Option<&Value> {
         let with_status = |status: &str| {
             self.revisions
                 .iter()
@@ -73,7 +77,7 @@ impl History {
 
 /// Fails if an upgrade would silently revert values that a failed one has changed, given the supplied values of the last successful
 /// revision, the failed one and the planned one. A failed upgrade may have been applied anyway, as after a timeout.
-pub fn require_no_revert(
+pub(crate) fn require_no_revert(
     name: &str,
     [successful, failed, planned]: [&Value; 3],
     named: &[String],
@@ -91,7 +95,7 @@ pub fn require_no_revert(
 }
 
 /// The dotted paths of the values that the command line sets. Helm has already accepted them.
-pub fn paths_set_by(files: &[PathBuf], flags: &SetFlags) -> Vec<String> {
+pub(crate) fn paths_set_by(files: &[PathBuf], flags: &SetFlags) -> Vec<String> {
     let files = files
         .iter()
         .filter_map(|path| read_yaml(&fs::read_to_string(path).ok()?).ok());
@@ -118,7 +122,7 @@ pub fn paths_set_by(files: &[PathBuf], flags: &SetFlags) -> Vec<String> {
 }
 
 /// The dotted paths of the values that differ.
-pub fn differing_paths(old: &Value, new: &Value) -> Vec<String> {
+pub(crate) fn differing_paths(old: &Value, new: &Value) -> Vec<String> {
     differences(old, new)
         .into_iter()
         .map(|(path, _)| path)
@@ -126,10 +130,10 @@ pub fn differing_paths(old: &Value, new: &Value) -> Vec<String> {
 }
 
 /// A dotted path, with the old and the new value there, if any.
-pub type ValueDifference<'a> = (String, [Option<&'a Value>; 2]);
+pub(crate) type ValueDifference<'a> = (String, [Option<&'a Value>; 2]);
 
 /// The values that differ. An absent table equals an empty one.
-pub fn differences<'a>(old: &'a Value, new: &'a Value) -> Vec<ValueDifference<'a>> {
+pub(crate) fn differences<'a>(old: &'a Value, new: &'a Value) -> Vec<ValueDifference<'a>> {
     fn walk<'a>(path: &str, sides: [Option<&'a Value>; 2], found: &mut Vec<ValueDifference<'a>>) {
         if path.is_empty() || sides.iter().all(|side| side.is_none_or(Value::is_object)) {
             let tables = sides.into_iter().flatten().filter_map(Value::as_object);

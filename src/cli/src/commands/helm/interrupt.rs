@@ -12,7 +12,7 @@ static INTERRUPTED: AtomicBool = AtomicBool::new(false);
 
 /// Records the signals from now on, instead of ending the process.
 #[cfg(unix)]
-pub fn catch() -> Result<(), Error> {
+pub(crate) fn catch() -> Result<(), Error> {
     use tokio::signal::unix::{SignalKind, signal};
 
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -37,17 +37,17 @@ pub fn catch() -> Result<(), Error> {
 
 /// Leaves Ctrl-C to end the process.
 #[cfg(not(unix))]
-pub fn catch() -> Result<(), Error> {
+pub(crate) fn catch() -> Result<(), Error> {
     Ok(())
 }
 
 /// Whether a signal has arrived.
-pub fn has_happened() -> bool {
+pub(crate) fn has_happened() -> bool {
     INTERRUPTED.load(Ordering::SeqCst)
 }
 
 /// Fails if a signal has arrived. Call it only before Helm has started.
-pub fn check() -> Result<(), Error> {
+pub(crate) fn check() -> Result<(), Error> {
     if has_happened() {
         let state = "The release was not changed.".to_owned();
         return Err(Error::Interrupted { state });
@@ -56,7 +56,7 @@ pub fn check() -> Result<(), Error> {
 }
 
 /// Asks Helm to stop. It then marks its revision as failed, whereas `Child::kill` would leave the release pending.
-pub fn pass_on(helm: &Child) {
+pub(crate) fn pass_on(helm: &Child) {
     // A terminal has already sent the signal to Helm, which may have ended.
     let _ended = Command::new("sh")
         .args(["-c", "kill -TERM \"$0\"", &helm.id().to_string()])

@@ -1,8 +1,8 @@
 //! The code that `install` and `upgrade` share: running Helm and kubectl, and reading what Helm knows about a release.
 
-pub mod history;
-pub mod interrupt;
-pub mod progress;
-pub mod revision;
-pub mod secrets;
-pub mod tools;
+pub(crate) mod history;
+pub(crate) mod interrupt;
+pub(crate) mod progress;
+pub(crate) mod revision;
+pub(crate) mod secrets;
+pub(crate) mod tools;

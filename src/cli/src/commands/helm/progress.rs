@@ -15,7 +15,7 @@ use crate::commands::Error;
 use crate::printer::Printer;
 
 /// The name prefix of every image that is loaded into the nodes.
-pub const LOADED_PREFIX: &str = "localhost/midships/";
+pub(crate) const LOADED_PREFIX: &str = "localhost/midships/";
 /// The interval between pod list requests.
 const POLL: Duration = Duration::from_secs(2);
 /// The longest interval between progress lines, even if nothing has changed.
@@ -26,7 +26,7 @@ const SUMMARY: &str = ">>> ";
 const LAST_LINES: usize = 5;
 
 /// The result of a Helm command.
-pub struct HelmRun {
+pub(crate) struct HelmRun {
     pub has_succeeded: bool,
     /// The problem and its fix, if a hook Job has failed.
     pub job_failure: Vec<String>,
@@ -36,7 +36,7 @@ pub struct HelmRun {
 
 impl HelmRun {
     /// Runs Helm, and follows the Jobs with these names. `last_check` runs immediately before Helm starts.
-    pub fn follow(
+    pub(crate) fn follow(
         helm: &mut Command,
         tools: &ClusterCommandBuilder,
         (release, jobs): (&str, &[String]),
@@ -109,7 +109,7 @@ fn is_progress(line: &str) -> bool {
 }
 
 /// A line of a Job's log, without the time with which it may begin.
-pub fn without_time(line: &str) -> &str {
+pub(crate) fn without_time(line: &str) -> &str {
     let is_time = |word: &str| word.starts_with(char::is_numeric) && word.ends_with('Z');
     line.split_once(' ')
         .filter(|(first, _)| is_time(first))

@@ -14,10 +14,10 @@ use super::tools::{ClusterCommandBuilder, json, problem, text};
 use crate::commands::Error;
 
 /// JSON pointers to the hook image and the console image in a chart's values.
-pub const OWN_IMAGES: [&str; 2] = ["/hook/image", "/console/image"];
+pub(crate) const OWN_IMAGES: [&str; 2] = ["/hook/image", "/console/image"];
 
 /// Helm's record of one revision, with its manifests parsed.
-pub struct Revision {
+pub(crate) struct Revision {
     /// The chart, the supplied values in `config`, and the manifests as text.
     pub record: Value,
     /// The objects that Helm applies.
@@ -28,7 +28,7 @@ pub struct Revision {
 
 impl Revision {
     /// Parses the manifests of a record.
-    pub fn new(record: Value) -> Result<Self, Error> {
+    pub(crate) fn new(record: Value) -> Result<Self, Error> {
         let parse = |owner: &Value| match read_yaml(text(owner, "/manifest")) {
             Ok((objects, _)) => Ok(objects
                 .into_iter()
@@ -50,7 +50,7 @@ impl Revision {
     }
 
     /// Reads a revision from Helm's Secret or ConfigMap. No Helm command prints the stored chart.
-    pub fn stored(
+    pub(crate) fn stored(
         tools: &ClusterCommandBuilder,
         name: &str,
         number: &Value,
@@ -85,32 +85,32 @@ impl Revision {
     }
 
     /// The values that the user has supplied.
-    pub fn supplied(&self) -> &Value {
+    pub(crate) fn supplied(&self) -> &Value {
         &self.record["config"]
     }
 
     /// The chart's name.
-    pub fn chart(&self) -> &str {
+    pub(crate) fn chart(&self) -> &str {
         text(&self.record, "/chart/metadata/name")
     }
 
     /// The chart's version.
-    pub fn version(&self) -> &str {
+    pub(crate) fn version(&self) -> &str {
         text(&self.record, "/chart/metadata/version")
     }
 
     /// The input of the hook Jobs, unless the chart has none or is too new for this program.
-    pub fn input(&self) -> Option<HookInput> {
+    pub(crate) fn input(&self) -> Option<HookInput> {
         self.objects.iter().chain(&self.hooks).find_map(hook_input)
     }
 
     /// The Jobs among the hooks.
-    pub fn jobs(&self) -> impl Iterator<Item = &Value> {
+    pub(crate) fn jobs(&self) -> impl Iterator<Item = &Value> {
         self.hooks.iter().filter(|hook| hook["kind"] == "Job")
     }
 
     /// The names of the hook Jobs.
-    pub fn hook_jobs(&self) -> Vec<String> {
+    pub(crate) fn hook_jobs(&self) -> Vec<String> {
         self.jobs()
             .map(|job| text(job, "/metadata/name").to_owned())
             .collect()
@@ -118,6 +118,6 @@ impl Revision {
 }
 
 /// Reads the input of the hook Jobs from an object, if it is their ConfigMap.
-pub fn hook_input(object: &Value) -> Option<HookInput> {
+pub(crate) fn hook_input(object: &Value) -> Option<HookInput> {
     HookInput::read(&|key| object["data"][key].as_str().map(str::to_owned)).ok()
 }

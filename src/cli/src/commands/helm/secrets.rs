@@ -27,7 +27,7 @@ fn literal_settings(flags: &SetFlags) -> Vec<SetFlagAssignment> {
 }
 
 /// A masker that knows the secrets in values files and flags.
-pub fn masker(files: &[PathBuf], flags: &SetFlags) -> Masker {
+pub(crate) fn masker(files: &[PathBuf], flags: &SetFlags) -> Masker {
     let texts = files.iter().flat_map(fs::read_to_string);
     let documents = texts
         .flat_map(|text| read_yaml(&text))
@@ -41,7 +41,7 @@ pub fn masker(files: &[PathBuf], flags: &SetFlags) -> Masker {
 
 /// A Helm command with its values, as it is typed in a shell. If a flag holds a secret, a variable names a file in place of the flags.
 /// The shell refuses the command until that is set.
-pub fn command_line(mut helm: Command, files: &[PathBuf], flags: &SetFlags) -> String {
+pub(crate) fn command_line(mut helm: Command, files: &[PathBuf], flags: &SetFlags) -> String {
     let settings = literal_settings(flags);
     if !has_secret("", &set_values::layer(&settings, &Value::Null)) {
         add_values(&mut helm, files, flags);

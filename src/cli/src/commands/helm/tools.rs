@@ -24,7 +24,7 @@ const ONLY_FOR_HELM: [&str; 4] = [
 const K3S_KUBECONFIG: &str = "/etc/rancher/k3s/k3s.yaml";
 
 /// Builds Helm and kubectl commands for the cluster and namespace of a release.
-pub struct ClusterCommandBuilder {
+pub(crate) struct ClusterCommandBuilder {
     kubeconfig: Option<PathBuf>,
     /// The kubeconfig context. `None` when running in a pod with its service account token.
     pub context: Option<String>,
@@ -34,7 +34,7 @@ pub struct ClusterCommandBuilder {
 impl ClusterCommandBuilder {
     /// Checks Helm and kubectl, and resolves the kubeconfig context once, so that a concurrent
     /// `kubectl config use-context` cannot redirect later commands to another cluster.
-    pub fn select(options: &ClusterOptions) -> Result<Self, Error> {
+    pub(crate) fn select(options: &ClusterOptions) -> Result<Self, Error> {
         let is_set = |name: &&&str| env::var_os(name).is_some_and(|value| !value.is_empty());
         if let Some(name) = ONLY_FOR_HELM.iter().find(is_set) {
             return Err(problem(format!(
@@ -78,7 +78,7 @@ impl ClusterCommandBuilder {
     /// Returns a hint if Helm's error says that it does not know kubectl's context, and otherwise
     /// an empty string. This happens because the kubectl of k3s or `MicroK8s` has its own
     /// kubeconfig.
-    pub fn kubeconfig_hint(&self, helm_error: &str) -> String {
+    pub(crate) fn kubeconfig_hint(&self, helm_error: &str) -> String {
         let is_unknown = helm_error.contains("context") && helm_error.contains("does not exist");
         let is_default = self.kubeconfig.is_none() && env::var_os("KUBECONFIG").is_none();
         if !is_unknown || !is_default {
@@ -96,7 +96,7 @@ impl ClusterCommandBuilder {
     }
 
     /// Builds a Helm command with the selected kubeconfig, context and namespace.
-    pub fn helm(&self, arguments: &[&str]) -> Command {
+    pub(crate) fn helm(&self, arguments: &[&str]) -> Command {
         let mut helm = Command::new("helm");
         helm.args(arguments);
         self.add_cluster_flags(&mut helm, "--kube-context");
@@ -105,14 +105,14 @@ impl ClusterCommandBuilder {
 
     /// Builds a kubectl command with the selected kubeconfig, context and namespace, but no
     /// subcommand.
-    pub fn kubectl(&self) -> Command {
+    pub(crate) fn kubectl(&self) -> Command {
         let mut kubectl = Command::new("kubectl");
         self.add_cluster_flags(&mut kubectl, "--context");
         kubectl
     }
 
     /// Names a release with its namespace and context.
-    pub fn heading(&self, release: &str) -> String {
+    pub(crate) fn heading(&self, release: &str) -> String {
         let context = self.context.as_deref().unwrap_or("of this pod");
         format!(
             "Release {release}, namespace {}, context {context}",
@@ -121,14 +121,14 @@ impl ClusterCommandBuilder {
     }
 
     /// The items that `kubectl get` lists.
-    pub fn list(&self, arguments: &[&str]) -> Result<Vec<Value>, Error> {
+    pub(crate) fn list(&self, arguments: &[&str]) -> Result<Vec<Value>, Error> {
         let mut get = self.kubectl();
         get.args(["get", "--output=json", "--request-timeout=20s"]);
         Ok(items(json(get.args(arguments))?["items"].take()))
     }
 
     /// Formats a `kubectl midships` command for the user to paste into a shell.
-    pub fn plugin_command(&self, verb: &str, release: &str) -> String {
+    pub(crate) fn plugin_command(&self, verb: &str, release: &str) -> String {
         let mut kubectl = Command::new("kubectl");
         self.add_cluster_flags(kubectl.args(["midships", verb, release]), "--context");
         shell_command_line(&kubectl)
@@ -148,14 +148,14 @@ impl ClusterCommandBuilder {
 }
 
 /// Creates an error about a release. The message must state the problem and its fix.
-pub fn problem(problem: impl Into<String>) -> Error {
+pub(crate) fn problem(problem: impl Into<String>) -> Error {
     Error::Release {
         problem: problem.into(),
     }
 }
 
 /// The error for a program that did not start.
-pub fn not_started(command: &Command, error: &io::Error) -> Error {
+pub(crate) fn not_started(command: &Command, error: &io::Error) -> Error {
     let program = command.get_program().display();
     problem(match error.kind() {
         ErrorKind::NotFound => format!("{program} was not found; install it, and add it to PATH"),
@@ -164,7 +164,7 @@ pub fn not_started(command: &Command, error: &io::Error) -> Error {
 }
 
 /// Runs a command that may fail. Returns its standard output, or else its standard error.
-pub fn try_output(command: &mut Command) -> Result<Result<String, String>, Error> {
+pub(crate) fn try_output(command: &mut Command) -> Result<Result<String, String>, Error> {
     let ended = command.stdin(Stdio::inherit()).output();
     let ended = ended.map_err(|error| not_started(command, &error))?;
     let text = |bytes| String::from_utf8_lossy(bytes).trim().to_owned();
@@ -176,18 +176,18 @@ pub fn try_output(command: &mut Command) -> Result<Result<String, String>, Error
 }
 
 /// The standard output of a command that must succeed.
-pub fn output(command: &mut Command) -> Result<String, Error> {
+pub(crate) fn output(command: &mut Command) -> Result<String, Error> {
     try_output(command)?
         .map_err(|why| problem(format!("`{}` failed: {why}", shell_command_line(command))))
 }
 
 /// The JSON output of a command that must succeed.
-pub fn json(command: &mut Command) -> Result<Value, Error> {
+pub(crate) fn json(command: &mut Command) -> Result<Value, Error> {
     parse_json_output(&output(command)?)
 }
 
 /// Parses a program's JSON output, skipping the `Pulled:` and `Digest:` lines that Helm prints for an OCI chart.
-pub fn parse_json_output(text: &str) -> Result<Value, Error> {
+pub(crate) fn parse_json_output(text: &str) -> Result<Value, Error> {
     let is_preamble = |line: &&str| line.starts_with("Pulled: ") || line.starts_with("Digest: ");
     let lines: Vec<&str> = text.lines().skip_while(is_preamble).collect();
     serde_json::from_str(&lines.concat())
@@ -195,7 +195,7 @@ pub fn parse_json_output(text: &str) -> Result<Value, Error> {
 }
 
 /// The entries of a JSON array; none for anything else.
-pub fn items(array: Value) -> Vec<Value> {
+pub(crate) fn items(array: Value) -> Vec<Value> {
     match array {
         Value::Array(items) => items,
         _ => Vec::new(),
@@ -203,13 +203,13 @@ pub fn items(array: Value) -> Vec<Value> {
 }
 
 /// A string in a JSON document; empty if it is absent.
-pub fn text<'a>(document: &'a Value, pointer: &str) -> &'a str {
+pub(crate) fn text<'a>(document: &'a Value, pointer: &str) -> &'a str {
     let found = document.pointer(pointer).and_then(Value::as_str);
     found.unwrap_or_default()
 }
 
 /// Adds the flags that set values to a Helm command.
-pub fn add_values(helm: &mut Command, files: &[PathBuf], flags: &SetFlags) {
+pub(crate) fn add_values(helm: &mut Command, files: &[PathBuf], flags: &SetFlags) {
     for path in files {
         helm.arg("--values").arg(path);
     }
@@ -219,7 +219,7 @@ pub fn add_values(helm: &mut Command, files: &[PathBuf], flags: &SetFlags) {
 }
 
 /// The flags with which Helm reads a chart from a registry.
-pub fn registry_flags(
+pub(crate) fn registry_flags(
     version: Option<&str>,
     plain_http: bool,
     ca_file: Option<&Path>,
@@ -236,7 +236,7 @@ pub fn registry_flags(
 }
 
 /// A command as it is typed in a shell.
-pub fn shell_command_line(command: &Command) -> String {
+pub(crate) fn shell_command_line(command: &Command) -> String {
     let words = [command.get_program()]
         .into_iter()
         .chain(command.get_args());
@@ -244,7 +244,7 @@ pub fn shell_command_line(command: &Command) -> String {
 }
 
 /// The major, minor and patch numbers of a version such as `v3.14.2+gabc`.
-pub fn version_numbers(version: &str) -> [u64; 3] {
+pub(crate) fn version_numbers(version: &str) -> [u64; 3] {
     let mut parts = version.trim_start_matches('v').split(['.', '-', '+']);
     [(); 3].map(|()| parts.next().and_then(|it| it.parse().ok()).unwrap_or(0))
 }

@@ -28,7 +28,7 @@ use crate::printer::Printer;
 const CONSOLE_CHART: &str = "midships-console";
 
 /// The location from which Helm reads the charts, and the push or image load that must precede the install. Preparing it changes nothing.
-pub struct ChartDelivery {
+pub(crate) struct ChartDelivery {
     /// The registry path or local directory that contains the charts. A chart is at `CHARTS/NAME`.
     pub charts: String,
     /// The flags that Helm needs to read a chart from the location in `charts`.
@@ -55,7 +55,7 @@ enum DeliveryAction {
 }
 
 impl ChartDelivery {
-    pub fn prepare(
+    pub(crate) fn prepare(
         tools: &ClusterCommandBuilder,
         options: &InstallOptions,
         printer: &mut Printer<'_>,
@@ -193,12 +193,12 @@ impl ChartDelivery {
     }
 
     /// The chart reference to pass to Helm after [`Self::deliver`].
-    pub fn chart(&self, options: &InstallOptions) -> String {
+    pub(crate) fn chart(&self, options: &InstallOptions) -> String {
         format!("{}/{}", self.charts, options.chart)
     }
 
     /// Describes the push or image load that [`Self::deliver`] would perform, if any.
-    pub fn summary(&self) -> Option<String> {
+    pub(crate) fn summary(&self) -> Option<String> {
         match &self.work {
             DeliveryAction::None => None,
             DeliveryAction::Publish { .. } => Some(format!(
@@ -216,7 +216,7 @@ impl ChartDelivery {
     }
 
     /// Publishes or loads what is missing. `scratch` is a directory for temporary files.
-    pub fn deliver(&self, scratch: &Path, printer: &mut Printer<'_>) -> Result<(), Error> {
+    pub(crate) fn deliver(&self, scratch: &Path, printer: &mut Printer<'_>) -> Result<(), Error> {
         match &self.work {
             DeliveryAction::None => Ok(()),
             DeliveryAction::Publish { registry, images } => {

@@ -15,7 +15,7 @@ const CTR_IMPORT: [&str; 5] = ["ctr", "--namespace", "k8s.io", "images", "import
 
 /// How an image archive gets into the nodes.
 #[derive(Debug, Eq, PartialEq)]
-pub enum ImageLoader {
+pub(crate) enum ImageLoader {
     /// The name of a kind cluster.
     Kind(String),
     /// A minikube profile.
@@ -35,7 +35,7 @@ pub enum ImageLoader {
 impl ImageLoader {
     /// Loads an image archive into the cluster. Loaders that work node by node load it only into
     /// `nodes`; the others load it into all nodes.
-    pub fn load(
+    pub(crate) fn load(
         &self,
         image: &str,
         archive: &Path,

@@ -37,7 +37,10 @@ use crate::printer::Printer;
 ///
 /// # Errors
 /// When an input is refused, the release may not be changed, or a program fails.
-pub fn run(options: &InstallOptions, printer: &mut Printer<'_>) -> Result<CommandOutcome, Error> {
+pub(crate) fn run(
+    options: &InstallOptions,
+    printer: &mut Printer<'_>,
+) -> Result<CommandOutcome, Error> {
     let options = &with_chart(options, printer)?;
     check_arguments(options)?;
     let tools = ClusterCommandBuilder::select(&options.cluster)?;

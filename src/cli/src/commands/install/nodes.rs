@@ -10,10 +10,10 @@ use crate::commands::Error;
 use crate::commands::helm::tools::{ClusterCommandBuilder, problem, text};
 
 /// The Linux nodes, as the API server describes them.
-pub struct ClusterNodes(Vec<Value>);
+pub(crate) struct ClusterNodes(Vec<Value>);
 
 impl ClusterNodes {
-    pub fn read(tools: &ClusterCommandBuilder) -> Result<Self, Error> {
+    pub(crate) fn read(tools: &ClusterCommandBuilder) -> Result<Self, Error> {
         let nodes = tools.list(&["nodes", "--selector=kubernetes.io/os=linux"])?;
         if nodes.is_empty() {
             return Err(problem("the cluster has no Linux node; add one"));
@@ -21,18 +21,18 @@ impl ClusterNodes {
         Ok(Self(nodes))
     }
 
-    pub fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.0.len()
     }
 
-    pub fn architectures(&self) -> BTreeSet<&str> {
+    pub(crate) fn architectures(&self) -> BTreeSet<&str> {
         let architecture = |node| text(node, "/status/nodeInfo/architecture");
         self.0.iter().map(architecture).collect()
     }
 
     /// Detects a local cluster, such as kind or minikube, and returns the way to load images into
     /// it.
-    pub fn loader(&self, context: &str) -> Option<ImageLoader> {
+    pub(crate) fn loader(&self, context: &str) -> Option<ImageLoader> {
         let machine = fs::read_to_string("/etc/machine-id").unwrap_or_default();
         let is_root = std::env::var("USER").is_ok_and(|user| user == "root");
         self.desktop_loader(context)
@@ -84,7 +84,7 @@ impl ClusterNodes {
 
     /// Suggests a `--load-command` for a single-node containerd cluster of `MicroK8s`, Rancher Desktop or Colima. The
     /// command is not run automatically, because it may need other options or `sudo`.
-    pub fn suggested_command(&self, context: &str) -> Option<String> {
+    pub(crate) fn suggested_command(&self, context: &str) -> Option<String> {
         const IMPORT: &str = "ctr --namespace k8s.io images import -";
         let [node] = &self.0[..] else { return None };
         if node["metadata"]["labels"]["microk8s.io/cluster"] == "true" {
@@ -99,7 +99,7 @@ impl ClusterNodes {
 
     /// The names of the nodes whose status does not list the image. Such a node may still have the
     /// image, because a kubelet lists only its largest images.
-    pub fn without_image(&self, reference: &str) -> Vec<&str> {
+    pub(crate) fn without_image(&self, reference: &str) -> Vec<&str> {
         let has_it = |node: &Value| {
             let images = node["status"]["images"].as_array().into_iter().flatten();
             let mut names = images

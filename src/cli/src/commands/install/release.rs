@@ -11,7 +11,7 @@ use crate::commands::helm::tools::{
 };
 
 /// The state of the release, according to Helm's history.
-pub enum ReleaseState {
+pub(crate) enum ReleaseState {
     /// The release does not exist. Helm may still have the history of an uninstalled one.
     None { has_history: bool },
     /// An install that has never succeeded.
@@ -21,7 +21,7 @@ pub enum ReleaseState {
 }
 
 /// The last successful revision.
-pub struct DeployedRevision {
+pub(crate) struct DeployedRevision {
     version: String,
     /// The chart version that is to be installed.
     wanted_version: String,
@@ -36,7 +36,10 @@ pub struct DeployedRevision {
 impl ReleaseState {
     /// Reads the release from Helm's history. Fails if the release is in a state in which no flag allows
     /// `midships install` to change it.
-    pub fn read(tools: &ClusterCommandBuilder, options: &InstallOptions) -> Result<Self, Error> {
+    pub(crate) fn read(
+        tools: &ClusterCommandBuilder,
+        options: &InstallOptions,
+    ) -> Result<Self, Error> {
         let name = options.release.as_str();
         let history = History::read(tools, name)?;
         let Some(newest) = history.revisions.last() else {
@@ -114,7 +117,7 @@ fn own_version(revision: &Value, is_ours: bool, options: &InstallOptions) -> Res
 
 impl DeployedRevision {
     /// Lists the changes of an upgrade, given the release from its dry run.
-    pub fn changes(&self, planned: &Value) -> Vec<String> {
+    pub(crate) fn changes(&self, planned: &Value) -> Vec<String> {
         let mut changes = differing_paths(&self.supplied, &planned["config"]);
         for at in OWN_IMAGES {
             let is_changed = |key| {

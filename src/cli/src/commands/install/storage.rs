@@ -13,7 +13,7 @@ const IS_DEFAULT: &str = "storageclass.kubernetes.io/is-default-class";
 
 /// Fails if the planned release would use minikube's default provisioner on several nodes. The
 /// check is skipped if the account may not list nodes or storage classes.
-pub fn check(tools: &ClusterCommandBuilder, planned: &Value) -> Result<(), Error> {
+pub(crate) fn check(tools: &ClusterCommandBuilder, planned: &Value) -> Result<(), Error> {
     let classes = tools.list(&["storageclasses"]).unwrap_or_default();
     let classes: Vec<&Value> = classes
         .iter()

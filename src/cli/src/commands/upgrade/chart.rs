@@ -15,7 +15,7 @@ use crate::commands::helm::tools::{output, problem, registry_flags, text};
 use crate::commands::{Error, ReadSnafu, WriteSnafu, read, write};
 
 /// Writes the chart that Helm has stored with a revision into a directory.
-pub fn write_stored(revision: &Revision, directory: &Path) -> Result<(), Error> {
+pub(crate) fn write_stored(revision: &Revision, directory: &Path) -> Result<(), Error> {
     let chart = &revision.record["chart"];
     let damaged = |name: &str| {
         problem(format!(
@@ -51,18 +51,18 @@ pub fn write_stored(revision: &Revision, directory: &Path) -> Result<(), Error> 
 
 /// Writes a file for Helm. Helm 4.0 to 4.2 read a file as empty if it ends without a newline after a multiple of 4,096 bytes
 /// (helm/helm#32506).
-pub fn write_json(path: &Path, value: &Value) -> Result<(), Error> {
+pub(crate) fn write_json(path: &Path, value: &Value) -> Result<(), Error> {
     write(path, format!("{value}\n").as_bytes())
 }
 
 /// The chart that `--chart` or `--registry` selects, given the name of the release's chart.
-pub fn reference(options: &UpgradeOptions, name: &str) -> Option<String> {
+pub(crate) fn reference(options: &UpgradeOptions, name: &str) -> Option<String> {
     let in_registry = |address: &String| format!("{}/{name}", address.trim_end_matches('/'));
     (options.chart.clone()).or_else(|| options.registry.as_ref().map(in_registry))
 }
 
 /// Downloads or copies a chart into a directory, and returns the path of its archive.
-pub fn fetch(
+pub(crate) fn fetch(
     reference: &str,
     options: &UpgradeOptions,
     directory: &Path,

@@ -26,7 +26,7 @@ fn computed(revision: &Revision) -> Result<Value, Error> {
 }
 
 /// The effects and risks of the values that differ between two revisions.
-pub fn of_values(old: &Revision, new: &Revision) -> Result<UpgradePreview, Error> {
+pub(crate) fn of_values(old: &Revision, new: &Revision) -> Result<UpgradePreview, Error> {
     let mut preview = UpgradePreview::default();
     let values = [computed(old)?, computed(new)?];
     match old.input().zip(new.input()) {
@@ -69,7 +69,12 @@ pub fn of_values(old: &Revision, new: &Revision) -> Result<UpgradePreview, Error
 }
 
 /// Adds the pods that change and the objects that Helm deletes. `live` has the release's StatefulSets and pods.
-pub fn add_objects(old: &Revision, new: &Revision, live: &[Value], preview: &mut UpgradePreview) {
+pub(crate) fn add_objects(
+    old: &Revision,
+    new: &Revision,
+    live: &[Value],
+    preview: &mut UpgradePreview,
+) {
     let mut due: BTreeSet<String> = manifests::outdated(live);
     if preview.replaces_volumes() {
         due.extend(manifests::with_new_claims(&old.objects, &new.objects));

@@ -33,7 +33,7 @@ const DEFAULT_SECONDS: u64 = 15 * 60;
 const MAX_EDITS: usize = 3;
 
 /// An upgrade of a release, with everything that was read about it.
-pub struct HelmUpgrade<'a> {
+pub(crate) struct HelmUpgrade<'a> {
     options: &'a UpgradeOptions,
     tools: &'a ClusterCommandBuilder,
     history: History,
@@ -50,7 +50,7 @@ pub struct HelmUpgrade<'a> {
 
 impl<'a> HelmUpgrade<'a> {
     /// Finds the applied revision, starting from the newest one, and puts the charts into `scratch`.
-    pub fn prepare(
+    pub(crate) fn prepare(
         options: &'a UpgradeOptions,
         tools: &'a ClusterCommandBuilder,
         (history, newest): (History, Revision),
@@ -98,13 +98,13 @@ impl<'a> HelmUpgrade<'a> {
     }
 
     /// The prefix of the names of the release's pods.
-    pub fn pod_prefix(&self) -> String {
+    pub(crate) fn pod_prefix(&self) -> String {
         let full_name = self.live.as_ref().map(|live| &live.input.desired.full_name);
         full_name.map_or_else(String::new, |name| format!("{name}-"))
     }
 
     /// Fills in the preview, and returns the planned revision. An error is a reason to refuse the upgrade.
-    pub fn preview(
+    pub(crate) fn preview(
         &self,
         preview: &mut UpgradePreview,
         printer: &mut Printer<'_>,
@@ -404,7 +404,7 @@ impl<'a> HelmUpgrade<'a> {
     }
 
     /// Runs Helm with the values of the preview, whatever has happened to the user's files since.
-    pub fn apply(&self, planned: &Revision, printer: &mut Printer<'_>) -> Result<(), Error> {
+    pub(crate) fn apply(&self, planned: &Revision, printer: &mut Printer<'_>) -> Result<(), Error> {
         let (tools, name) = (self.tools, self.options.release.as_str());
         let mut helm = self.helm_with(&self.chart, planned, "planned.json")?;
         let path = self.scratch.join("helm.log");

@@ -13,7 +13,7 @@ use crate::commands::helm::tools::{ClusterCommandBuilder, problem, text};
 use crate::commands::{Error, read_text, set_flags};
 
 /// One midships chart of a release, as it is applied in the cluster.
-pub struct AppliedChart {
+pub(crate) struct AppliedChart {
     /// The ConfigMap of the post-upgrade Job.
     pub object: Value,
     pub input: HookInput,
@@ -21,7 +21,7 @@ pub struct AppliedChart {
 
 impl AppliedChart {
     /// Finds the charts of a release that have servers. Argo CD can overwrite the label that names the release, so it is not used.
-    pub fn find(tools: &ClusterCommandBuilder, release: &str) -> Result<Vec<Self>, Error> {
+    pub(crate) fn find(tools: &ClusterCommandBuilder, release: &str) -> Result<Vec<Self>, Error> {
         let maps = tools.list(&[
             "configmaps",
             "--selector=midships/component=hook",
@@ -63,7 +63,7 @@ impl AppliedChart {
 }
 
 /// Argo CD or Flux, if one of them has applied an object.
-pub fn git_ops_tool(object: &Value) -> Option<&'static str> {
+pub(crate) fn git_ops_tool(object: &Value) -> Option<&'static str> {
     let metadata = &object["metadata"];
     let mut managers = metadata["managedFields"].as_array().into_iter().flatten();
     if metadata["labels"]["helm.toolkit.fluxcd.io/name"].is_string() {
@@ -76,7 +76,7 @@ pub fn git_ops_tool(object: &Value) -> Option<&'static str> {
 }
 
 /// Previews the change of each chart. `stored` is the newest Helm revision, if there is one.
-pub fn preview(
+pub(crate) fn preview(
     owner: &'static str,
     charts: &[AppliedChart],
     stored: Option<&Revision>,
@@ -168,7 +168,7 @@ fn take_secrets(path: &str, values: &mut Value, taken: &mut Vec<String>) {
 }
 
 /// Merges values files as Helm does.
-pub fn merged(texts: &[&str]) -> Result<Value, Error> {
+pub(crate) fn merged(texts: &[&str]) -> Result<Value, Error> {
     let invalid = |finding: String| problem(format!("--values: {finding}"));
     let files = ValuesFiles::merge(texts).map_err(|findings| {
         invalid(

@@ -14,7 +14,7 @@ const POD_REVISION: &str = "/metadata/labels/controller-revision-hash";
 
 /// The pods that an upgrade affects. The pods of a Deployment have no fixed names, so they count as `deployment/NAME`.
 #[derive(Debug, Default, PartialEq, Serialize)]
-pub struct PodChanges {
+pub(crate) struct PodChanges {
     pub restart: Vec<String>,
     pub add: Vec<String>,
     pub remove: Vec<String>,
@@ -25,7 +25,7 @@ pub struct PodChanges {
 
 impl PodChanges {
     /// Compares two lists of objects. `outdated` names the pods whose restart is due already, and `kept` a component that no Job restarts.
-    pub fn between(
+    pub(crate) fn between(
         old: &[Value],
         new: &[Value],
         outdated: &BTreeSet<String>,
@@ -62,7 +62,7 @@ impl PodChanges {
 }
 
 /// The template of each long-running pod, by its name.
-pub fn pods(objects: &[Value]) -> BTreeMap<String, &Value> {
+pub(crate) fn pods(objects: &[Value]) -> BTreeMap<String, &Value> {
     let mut pods = BTreeMap::new();
     for object in objects {
         let (name, template) = (text(object, "/metadata/name"), &object["spec"]["template"]);
@@ -79,7 +79,7 @@ pub fn pods(objects: &[Value]) -> BTreeMap<String, &Value> {
 }
 
 /// The pods of the StatefulSets whose volume claim templates change.
-pub fn with_new_claims(old: &[Value], new: &[Value]) -> Vec<String> {
+pub(crate) fn with_new_claims(old: &[Value], new: &[Value]) -> Vec<String> {
     let claims = |set: &Value| set["spec"]["volumeClaimTemplates"].clone();
     let name = |set: &Value| (set["kind"].clone(), set["metadata"]["name"].clone());
     let is_changed = |set: &&Value| {
@@ -91,7 +91,7 @@ pub fn with_new_claims(old: &[Value], new: &[Value]) -> Vec<String> {
 }
 
 /// The pods that do not run their StatefulSet's current template, given the live StatefulSets and pods.
-pub fn outdated(live: &[Value]) -> BTreeSet<String> {
+pub(crate) fn outdated(live: &[Value]) -> BTreeSet<String> {
     let current: BTreeMap<&str, &str> = (live.iter())
         .filter_map(|set| {
             Some((
@@ -109,7 +109,7 @@ pub fn outdated(live: &[Value]) -> BTreeSet<String> {
 }
 
 /// The live StatefulSets in whose pod spec a field belongs to someone else than Helm or the hook.
-pub fn edited_by_hand(live: &[Value]) -> Vec<Value> {
+pub(crate) fn edited_by_hand(live: &[Value]) -> Vec<Value> {
     let is_foreign = |entry: &Value| {
         let (manager, spec) = (text(entry, "/manager"), &entry["fieldsV1"]["f:spec"]);
         // Helm's name as a manager is that of its binary, but it has always set the selector.
@@ -127,7 +127,7 @@ pub fn edited_by_hand(live: &[Value]) -> Vec<Value> {
 }
 
 /// The kind and name of each object that Helm deletes, except for those of the hook Jobs.
-pub fn deleted(old: &[Value], new: &[Value]) -> Vec<String> {
+pub(crate) fn deleted(old: &[Value], new: &[Value]) -> Vec<String> {
     let new = comparable(new);
     let gone = comparable(old).into_iter().filter(|(name, object)| {
         let metadata = &object["metadata"];
@@ -139,7 +139,7 @@ pub fn deleted(old: &[Value], new: &[Value]) -> Vec<String> {
 }
 
 /// Describes how a revision's stored objects differ from those that its chart renders for the same values.
-pub fn edits(stored: &[Value], rendered: &[Value]) -> Vec<String> {
+pub(crate) fn edits(stored: &[Value], rendered: &[Value]) -> Vec<String> {
     let (stored, rendered) = (comparable(stored), comparable(rendered));
     let names: BTreeSet<&String> = stored.keys().chain(rendered.keys()).collect();
     let edits = names

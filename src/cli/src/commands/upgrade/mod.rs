@@ -35,7 +35,10 @@ const TERMINAL: &str = "/dev/tty";
 ///
 /// # Errors
 /// When the release cannot be read or may not be changed, or the upgrade fails.
-pub fn run(options: &UpgradeOptions, printer: &mut Printer<'_>) -> Result<CommandOutcome, Error> {
+pub(crate) fn run(
+    options: &UpgradeOptions,
+    printer: &mut Printer<'_>,
+) -> Result<CommandOutcome, Error> {
     let (tools, name) = (
         ClusterCommandBuilder::select(&options.cluster)?,
         options.release.as_str(),

@@ -30,7 +30,7 @@ const REFUSED: i64 = 10;
 /// What the pre-upgrade Job would do.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct JobPlan {
+pub(crate) struct JobPlan {
     /// The operations that have work, with their steps.
     pub lines: Vec<String>,
     /// Why the Job would refuse the upgrade.
@@ -74,7 +74,7 @@ impl JobPlan {
 }
 
 /// Plans the pre-upgrade Job of a revision, if it has one. `applied` is the live ConfigMap of the post-upgrade Job.
-pub fn run(
+pub(crate) fn run(
     tools: &ClusterCommandBuilder,
     planned: &Revision,
     applied: &Value,

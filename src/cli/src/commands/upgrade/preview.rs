@@ -22,7 +22,7 @@ const OWN_VERSION: &str = env!("CARGO_PKG_VERSION");
 /// Everything that is known about an upgrade before it starts. `docs/reference/cli.md` describes the JSON form.
 #[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct UpgradePreview {
+pub(crate) struct UpgradePreview {
     pub changes: Vec<FieldChange>,
     /// Changed values whose effect is unknown or follows from `changes`, such as the size of an offering.
     pub other_changes: Vec<ChangedValue>,
@@ -58,7 +58,7 @@ pub struct UpgradePreview {
 
 /// A value that an upgrade changes.
 #[derive(Debug, Serialize)]
-pub struct ChangedValue {
+pub(crate) struct ChangedValue {
     path: String,
     old: Value,
     new: Value,
@@ -66,7 +66,7 @@ pub struct ChangedValue {
 
 impl UpgradePreview {
     /// Adds what `midships change` reports for a built-in chart. `versions` are the old and the new version of that chart.
-    pub fn assess(&mut self, chart: &str, versions: [&str; 2], [old, new]: [&Value; 2]) {
+    pub(crate) fn assess(&mut self, chart: &str, versions: [&str; 2], [old, new]: [&Value; 2]) {
         let own = version_numbers(OWN_VERSION);
         if let Some(newer) = versions
             .iter()
@@ -113,7 +113,7 @@ impl UpgradePreview {
     }
 
     /// Adds the risks of another assessment that this one lacks.
-    pub fn add_risks_of(&mut self, other: Self) {
+    pub(crate) fn add_risks_of(&mut self, other: Self) {
         self.is_assessed &= other.is_assessed;
         for risk in other.risks {
             if self.risks.iter().all(|known| known.text != risk.text) {
@@ -124,7 +124,7 @@ impl UpgradePreview {
     }
 
     /// Records the objects that Helm deletes. A PVC takes its data with it.
-    pub fn delete(&mut self, objects: Vec<String>) {
+    pub(crate) fn delete(&mut self, objects: Vec<String>) {
         let claims: Vec<String> = objects
             .iter()
             .filter(|object| object.starts_with("PersistentVolume"))
@@ -149,19 +149,19 @@ impl UpgradePreview {
     }
 
     /// Whether the upgrade gives pods new PVCs.
-    pub fn replaces_volumes(&self) -> bool {
+    pub(crate) fn replaces_volumes(&self) -> bool {
         let effect = ChangeEffect::Operation("replace_volumes".to_owned());
         self.changes.iter().any(|change| change.effect == effect)
     }
 
     /// Records why the effects of the changed values are unknown.
-    pub fn cannot_assess(&mut self, why: &str) {
+    pub(crate) fn cannot_assess(&mut self, why: &str) {
         self.notes
             .push(format!("The effects and risks cannot be previewed: {why}."));
     }
 
     /// Adds the changed values that `changes` does not cover.
-    pub fn add_other_changes(&mut self, old: &Value, new: &Value) {
+    pub(crate) fn add_other_changes(&mut self, old: &Value, new: &Value) {
         for (path, sides) in differences(old, new) {
             let covers =
                 |change: &FieldChange| format!("{path}.").starts_with(&format!("{}.", change.path));
@@ -175,7 +175,7 @@ impl UpgradePreview {
     }
 
     /// Decides which findings stop the upgrade.
-    pub fn conclude(&mut self, options: &UpgradeOptions) {
+    pub(crate) fn conclude(&mut self, options: &UpgradeOptions) {
         let loses_data = self
             .risks
             .iter()
@@ -215,7 +215,7 @@ impl UpgradePreview {
     }
 
     /// Prints the preview. In the text, pod names omit `prefix`.
-    pub fn print(
+    pub(crate) fn print(
         &self,
         format: Format,
         prefix: &str,

@@ -18,7 +18,7 @@ use crate::rules::text::text_is_printable;
 use crate::rules::{common, pods, schedule, shared};
 
 /// Variables that the chart sets, or that would override its configuration.
-pub const RESERVED_VARIABLES: &[&str] = &[
+pub(crate) const RESERVED_VARIABLES: &[&str] = &[
     "HOME",
     "RABBITMQ_NODENAME",
     "RABBITMQ_NODE_PORT",

@@ -12,7 +12,7 @@ use super::version::Version;
 /// The ID of the rule about directives that the server does not have.
 pub const DIRECTIVE_IS_KNOWN: &str = "directive-is-known";
 /// The ID of the rule about values that the server rejects.
-pub const DIRECTIVE_VALUE_PARSES: &str = "directive-value-parses";
+pub(crate) const DIRECTIVE_VALUE_PARSES: &str = "directive-value-parses";
 
 /// Security fixes add directives with this prefix to old Redis versions, so a server may accept
 /// them even if the directive table lacks them.

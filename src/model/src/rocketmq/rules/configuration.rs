@@ -4,7 +4,7 @@ use crate::rules::common;
 use crate::rules::prelude::*;
 
 /// The broker properties that the chart manages, in addition to those that start with `storePath`.
-pub const OWNED_CONFIGURATION: [&str; 31] = [
+pub(crate) const OWNED_CONFIGURATION: [&str; 31] = [
     "allAckInSyncStateSet",
     "bindAddress",
     "brokerClusterName",
@@ -42,7 +42,7 @@ pub const OWNED_CONFIGURATION: [&str; 31] = [
 ///
 /// The `accessControl` fields manage ACL. Enabling the ACL of versions before 5.3.0 directly would lock replicas and the hook out of a
 /// master.
-pub const ACCESS_CONFIGURATION: [&str; 12] = [
+pub(crate) const ACCESS_CONFIGURATION: [&str; 12] = [
     "aclEnable",
     "authConfigPath",
     "authenticationEnabled",
@@ -58,7 +58,7 @@ pub const ACCESS_CONFIGURATION: [&str; 12] = [
 ];
 
 /// The proxy properties that the chart manages.
-pub const OWNED_PROXY_CONFIGURATION: [&str; 20] = [
+pub(crate) const OWNED_PROXY_CONFIGURATION: [&str; 20] = [
     "brokerConfigPath",
     "enableAclRpcHookForClusterMode",
     "grpcServerPort",
@@ -82,7 +82,7 @@ pub const OWNED_PROXY_CONFIGURATION: [&str; 20] = [
 ];
 
 /// The broker and proxy properties that the chart manages while metrics are enabled.
-pub const METRICS_CONFIGURATION: [&str; 3] = [
+pub(crate) const METRICS_CONFIGURATION: [&str; 3] = [
     "metricsExporterType",
     "metricsPromExporterHost",
     "metricsPromExporterPort",

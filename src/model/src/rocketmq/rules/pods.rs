@@ -9,7 +9,7 @@ const COMPONENTS: &[&str] = &["nameServers", "brokers", "controllers", "proxy", 
 const CONSOLE_VARIABLES: [&str; 2] = ["JAVA_OPTS", "SPRING_CONFIG_ADDITIONAL_LOCATION"];
 
 /// The mount paths of the chart's own volumes.
-pub const OWNED_MOUNT_PATHS: [&str; 11] = [
+pub(crate) const OWNED_MOUNT_PATHS: [&str; 11] = [
     "/config/brokers",
     "/config/console",
     "/config/controller",
@@ -24,7 +24,7 @@ pub const OWNED_MOUNT_PATHS: [&str; 11] = [
 ];
 
 /// The names of the chart's own volumes.
-pub const OWNED_VOLUMES: [&str; 10] = [
+pub(crate) const OWNED_VOLUMES: [&str; 10] = [
     "certificates",
     "configuration",
     "credentials",

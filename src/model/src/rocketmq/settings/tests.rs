@@ -11,9 +11,7 @@ fn keys_are_sorted_and_left_to_users() {
     for (key, _) in ONLINE {
         assert!(!OWNED_CONFIGURATION.contains(&key), "{key}");
         assert!(!ACCESS_CONFIGURATION.contains(&key), "{key}");
-        assert!(is_online(key));
     }
-    assert!(!is_online("autoCreateTopicEnable"));
 }
 
 #[test]

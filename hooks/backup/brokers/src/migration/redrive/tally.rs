@@ -28,7 +28,7 @@ pub(super) struct MovedMessageCounter {
 }
 
 impl MovedMessageCounter {
-    pub fn starting_at(source: &Queue) -> Self {
+    pub(crate) fn starting_at(source: &Queue) -> Self {
         Self {
             messages: source.messages.unwrap_or(0),
             acknowledged: source.acknowledged.unwrap_or(0),
@@ -36,11 +36,11 @@ impl MovedMessageCounter {
         }
     }
 
-    pub fn add(&mut self, batch: u64) {
+    pub(crate) fn add(&mut self, batch: u64) {
         self.expected += batch;
     }
 
-    pub fn verdict(&self, source: &Queue) -> BatchOutcome {
+    pub(crate) fn verdict(&self, source: &Queue) -> BatchOutcome {
         let shrinkage = source
             .messages
             .map_or(0, |left| self.messages.saturating_sub(left));

@@ -32,7 +32,7 @@ pub(super) struct BaseBackupTaker<'a> {
 
 impl BaseBackupTaker<'_> {
     /// Takes base backups as they become due, until the chain ends or its queue is closed.
-    pub fn run(&self, pacing: &mut FullCopyBackoff) {
+    pub(crate) fn run(&self, pacing: &mut FullCopyBackoff) {
         let settings = self.reporter.site.settings();
         let task = TaskOptions {
             name: "take_base",

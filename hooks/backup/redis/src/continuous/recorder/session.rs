@@ -50,7 +50,10 @@ fn has_replicas(server: &Server) -> bool {
 
 impl<'a> ReplicationSession<'a> {
     /// Starts a new recording at the servers' current offsets.
-    pub fn begin(reporter: &'a RecorderStatusReporter, installation: String) -> Result<Self> {
+    pub(crate) fn begin(
+        reporter: &'a RecorderStatusReporter,
+        installation: String,
+    ) -> Result<Self> {
         let servers = reporter.site.servers()?;
         let mut shards = servers.survey(Some(PATIENCE)).1?;
         for Shard { head, .. } in &shards {
@@ -94,7 +97,7 @@ impl<'a> ReplicationSession<'a> {
 
     /// Records until the chain ends or the recorder stops. Returns once the queued segments are
     /// uploaded.
-    pub fn run(&self, control: &TaskHandle, pacing: &mut FullCopyBackoff) {
+    pub(crate) fn run(&self, control: &TaskHandle, pacing: &mut FullCopyBackoff) {
         let Self { reporter, writer } = self;
         let shards = writer.queue.state().head.cursors.len();
         let taps: Vec<_> = (0..shards)

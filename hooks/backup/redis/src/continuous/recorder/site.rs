@@ -76,7 +76,7 @@ pub(super) struct RecorderStatusReporter<'a> {
 }
 
 impl<'a> RecorderStatusReporter<'a> {
-    pub fn new(site: &'a dyn RecorderEnvironment) -> Self {
+    pub(crate) fn new(site: &'a dyn RecorderEnvironment) -> Self {
         Self {
             site,
             shared: recorder::StatusReporter::new(RedisRecorderHost(site)),

@@ -94,7 +94,7 @@ pub(super) struct ShardRecorder<'a> {
 }
 
 impl<'a> ShardRecorder<'a> {
-    pub fn new(
+    pub(crate) fn new(
         reporter: &'a RecorderStatusReporter,
         queue: &'a SegmentQueue,
         shard: usize,
@@ -112,7 +112,7 @@ impl<'a> ShardRecorder<'a> {
     }
 
     /// Updates the candidate sources to the servers that share this shard's replication ID.
-    pub fn offer(&self, servers: &[Server], is_alone: bool) {
+    pub(crate) fn offer(&self, servers: &[Server], is_alone: bool) {
         let id = self.cursor().id;
         let mut related: Vec<_> = servers
             .iter()
@@ -135,7 +135,7 @@ impl<'a> ShardRecorder<'a> {
     ///
     /// Returns `false` if no server can continue from `before`, which is the recorded stream
     /// position from before the shard was polled.
-    pub fn review(&self, shard: &Shard, before: &StreamPosition) -> bool {
+    pub(crate) fn review(&self, shard: &Shard, before: &StreamPosition) -> bool {
         let (cursor, mut link) = (self.cursor(), locked(&self.link));
         let has_replica = shard
             .replicas
@@ -165,7 +165,7 @@ impl<'a> ShardRecorder<'a> {
 
     /// Appends the shard's replication stream to the queue, until the chain ends or the queue is
     /// closed.
-    pub fn run(&self) {
+    pub(crate) fn run(&self) {
         let (mut buffer, mut detached) = (vec![0; ReplicationFrame::MAX_BYTES], Instant::now());
         let mut last = String::new();
         while self.queue.state().is_recording() {

@@ -20,11 +20,11 @@ pub(super) struct FailedCommands {
 
 impl FailedCommands {
     /// Whether the list of failed keys has reached its limit.
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.keys.len() >= MAX_KEYS
     }
 
-    pub fn name_key(database: u64, key: &[u8]) -> String {
+    pub(crate) fn name_key(database: u64, key: &[u8]) -> String {
         match database {
             0 => quoted_key_name(key),
             _ => format!("{} in database {database}", quoted_key_name(key)),
@@ -32,7 +32,7 @@ impl FailedCommands {
     }
 
     /// Records a failed command, and logs its keys unless they were logged before.
-    pub fn add(&mut self, control: &TaskHandle, command: &[u8], keys: Vec<String>) {
+    pub(crate) fn add(&mut self, control: &TaskHandle, command: &[u8], keys: Vec<String>) {
         let command = command.escape_ascii().to_string();
         for key in keys {
             if !self.is_full() && !self.keys.contains(&key) {
@@ -46,7 +46,7 @@ impl FailedCommands {
     }
 
     /// `None` if every command succeeded.
-    pub fn summary(&self) -> Option<String> {
+    pub(crate) fn summary(&self) -> Option<String> {
         let listed = |names: &BTreeSet<String>| {
             names
                 .iter()
@@ -69,7 +69,7 @@ impl FailedCommands {
             .then(|| format!("{count} recorded commands failed in the replay ({commands}){keys}"))
     }
 
-    pub fn refusal(&self) -> Option<Problem> {
+    pub(crate) fn refusal(&self) -> Option<Problem> {
         let remedy = "use a target with the recorded version and modules, or choose an earlier time; \
             to restore everything except these commands, add --skip-failed-commands";
         self.summary()

@@ -60,7 +60,7 @@ pub(super) struct ReplayServer<'a> {
 
 impl<'a> ReplayServer<'a> {
     /// Returns a server that has applied the whole script.
-    pub fn replay(
+    pub(crate) fn replay(
         control: &'a TaskHandle,
         shard: BaseShardSnapshot,
         failures: &mut FailedCommands,

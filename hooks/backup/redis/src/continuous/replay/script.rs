@@ -58,7 +58,7 @@ pub(super) struct ScriptWriter {
 
 impl ScriptWriter {
     /// Starts the script of a stream that comes from a server of this version, and has selected this database.
-    pub fn new(directory: &Path, version: &str, database: u64) -> io::Result<Self> {
+    pub(crate) fn new(directory: &Path, version: &str, database: u64) -> io::Result<Self> {
         let mut writer = Self {
             directory: directory.to_owned(),
             version: version.to_owned(),
@@ -76,11 +76,11 @@ impl ScriptWriter {
         Ok(writer)
     }
 
-    pub fn bytes(&mut self, bytes: &[u8]) -> io::Result<()> {
+    pub(crate) fn bytes(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.current.write_all(bytes)
     }
 
-    pub fn word(&mut self, command: &Command) {
+    pub(crate) fn word(&mut self, command: &Command) {
         if !self.flushed.is_empty() && keys::effect(command).is_some() {
             let key = command.latest();
             self.uses_flushed_slot |=
@@ -99,7 +99,7 @@ impl ScriptWriter {
 
     /// Appends the current command, which the methods `bytes` and `word` have buffered, to the
     /// script. `time` is its arrival in Unix microseconds.
-    pub fn command(&mut self, command: &Command, time: i64) -> io::Result<()> {
+    pub(crate) fn command(&mut self, command: &Command, time: i64) -> io::Result<()> {
         if std::mem::take(&mut self.uses_flushed_slot) {
             self.flush_slots()?;
         }
@@ -132,7 +132,7 @@ impl ScriptWriter {
 
     /// Completes the script. An unfinished command or transaction is dropped, because applying part of it would break its
     /// atomicity.
-    pub fn finish(mut self) -> io::Result<ReplayScript> {
+    pub(crate) fn finish(mut self) -> io::Result<ReplayScript> {
         if let Some((length, flushed)) = self.transaction.take() {
             self.file.seek(SeekFrom::Start(length))?;
             self.batches.retain(|batch| batch.start <= length);

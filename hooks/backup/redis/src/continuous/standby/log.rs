@@ -26,7 +26,7 @@ pub(super) struct SegmentCache {
 }
 
 impl SegmentCache {
-    pub fn new(directory: PathBuf) -> Self {
+    pub(crate) fn new(directory: PathBuf) -> Self {
         Self {
             directory,
             cache: Mutex::default(),
@@ -35,7 +35,7 @@ impl SegmentCache {
     }
 
     /// Returns a segment, and prefetches the following ones for a sequential reader.
-    pub fn segment(
+    pub(crate) fn segment(
         &self,
         chain: &LogChain,
         identities: &DecryptionKeys,
@@ -94,7 +94,7 @@ impl SegmentCache {
     /// Finds the last segment, from `first` on, in which a shard has a frame that starts before `offset`.
     ///
     /// Returns the segment's number and the time of the last such frame, or `first` without a time if there is none.
-    pub fn locate(
+    pub(crate) fn locate(
         &self,
         chain: &LogChain,
         identities: &DecryptionKeys,

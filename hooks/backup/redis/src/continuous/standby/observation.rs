@@ -39,7 +39,7 @@ pub(super) struct ObservedServer<'a> {
 
 impl<'a> ObservedServer<'a> {
     /// Queries all servers, and forces those that have lost their link to reconnect.
-    pub fn observe_all(shared: &SharedState<'a>) -> Vec<Self> {
+    pub(crate) fn observe_all(shared: &SharedState<'a>) -> Vec<Self> {
         let (settings, client) = (shared.site.settings(), shared.site.client().ok());
         let observe = |index: usize, member: &'a StandbyServer| {
             let data = client
@@ -63,13 +63,13 @@ impl<'a> ObservedServer<'a> {
 
     /// The server's data, if it came from the server's own shard in the recording with the ID
     /// `chain`.
-    pub fn holding(&self, chain: &str) -> Option<&DatasetState> {
+    pub(crate) fn holding(&self, chain: &str) -> Option<&DatasetState> {
         self.data
             .as_ref()
             .filter(|data| data.stream.as_ref().is_some_and(|it| it.chain == chain))
     }
 
-    pub fn applied(&self, chain: &str) -> Option<&AppliedPosition> {
+    pub(crate) fn applied(&self, chain: &str) -> Option<&AppliedPosition> {
         self.link.applied.as_ref().filter(|it| it.chain == chain)
     }
 }
@@ -130,26 +130,29 @@ pub(super) struct StandbyObservation<'a> {
 }
 
 impl<'a> StandbyObservation<'a> {
-    pub fn settings(&self) -> &'a StandbySettings {
+    pub(crate) fn settings(&self) -> &'a StandbySettings {
         self.site.settings()
     }
 
     /// The servers of a shard, with their indexes.
-    pub fn shard(&self, shard: usize) -> impl Iterator<Item = (usize, &'a ObservedServer<'a>)> {
+    pub(crate) fn shard(
+        &self,
+        shard: usize,
+    ) -> impl Iterator<Item = (usize, &'a ObservedServer<'a>)> {
         self.servers
             .iter()
             .enumerate()
             .filter(move |(_, server)| server.member.shard == shard)
     }
 
-    pub fn streams(&self) -> impl Iterator<Item = &'a DataOrigin> {
+    pub(crate) fn streams(&self) -> impl Iterator<Item = &'a DataOrigin> {
         self.servers
             .iter()
             .filter_map(|server| server.data.as_ref()?.stream.as_ref())
     }
 
     /// The newest of the primary's recorded streams whose data a standby server holds.
-    pub fn held(&self) -> Option<&'a DataOrigin> {
+    pub(crate) fn held(&self) -> Option<&'a DataOrigin> {
         self.streams()
             .filter(|it| it.is_of(&self.settings().source))
             .max_by_key(|it| &it.chain)
@@ -157,7 +160,7 @@ impl<'a> StandbyObservation<'a> {
 
     /// The latest time in the recording that the standby may apply, given its configured
     /// replication delay.
-    pub fn delayed(&self) -> i64 {
+    pub(crate) fn delayed(&self) -> i64 {
         match i64::try_from(self.settings().delay.as_micros()) {
             // Without a replication delay, set no limit. The local time is no valid limit, because
             // the clocks of the two sites differ.
@@ -167,7 +170,7 @@ impl<'a> StandbyObservation<'a> {
     }
 
     /// The progress of the most advanced server of each shard. `None` if a shard has no link with confirmed progress.
-    pub fn applied(&self, chain: &str, shards: usize) -> Option<Vec<&'a AppliedPosition>> {
+    pub(crate) fn applied(&self, chain: &str, shards: usize) -> Option<Vec<&'a AppliedPosition>> {
         let best = |shard| {
             self.shard(shard)
                 .filter_map(|(_, it)| it.applied(chain))

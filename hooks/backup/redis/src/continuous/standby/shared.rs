@@ -52,7 +52,7 @@ pub(super) struct ReplicationInstructions {
 }
 
 impl ReplicationInstructions {
-    pub fn new(chain: Arc<LogChain>, goal: i64) -> Self {
+    pub(crate) fn new(chain: Arc<LogChain>, goal: i64) -> Self {
         Self {
             chain,
             goal,
@@ -61,7 +61,7 @@ impl ReplicationInstructions {
         }
     }
 
-    pub fn shards(&self) -> usize {
+    pub(crate) fn shards(&self) -> usize {
         self.chain.head.cursors.len()
     }
 }
@@ -106,7 +106,7 @@ pub(super) struct SharedState<'a> {
 }
 
 impl<'a> SharedState<'a> {
-    pub fn new(site: &'a dyn StandbyEnvironment) -> Self {
+    pub(crate) fn new(site: &'a dyn StandbyEnvironment) -> Self {
         let settings = site.settings();
         Self {
             site,
@@ -121,14 +121,14 @@ impl<'a> SharedState<'a> {
         }
     }
 
-    pub fn plan(&self) -> Option<Arc<ReplicationInstructions>> {
+    pub(crate) fn plan(&self) -> Option<Arc<ReplicationInstructions>> {
         locked(&self.plan).clone()
     }
 
     /// Publishes the coordinator's instructions. All permissions to load a base backup take effect
     /// under one lock, so that later instructions cannot stop some shards after others have dropped
     /// their data.
-    pub fn publish(&self, plan: Option<ReplicationInstructions>) {
+    pub(crate) fn publish(&self, plan: Option<ReplicationInstructions>) {
         let mut links = locked(&self.links);
         for (&server, base) in plan.iter().flat_map(|plan| {
             plan.loads
@@ -140,22 +140,22 @@ impl<'a> SharedState<'a> {
         *locked(&self.plan) = plan.map(Arc::new);
     }
 
-    pub fn identities(&self) -> DecryptionKeys {
+    pub(crate) fn identities(&self) -> DecryptionKeys {
         locked(&self.recording)
             .as_ref()
             .map(|it| it.identities.clone())
             .unwrap_or_default()
     }
 
-    pub fn request_listing(&self) {
+    pub(crate) fn request_listing(&self) {
         self.wants_listing.store(true, Ordering::Relaxed);
     }
 
-    pub fn take_listing_request(&self) -> bool {
+    pub(crate) fn take_listing_request(&self) -> bool {
         self.wants_listing.swap(false, Ordering::Relaxed)
     }
 
-    pub fn disconnect_all(&self) {
+    pub(crate) fn disconnect_all(&self) {
         for socket in locked(&self.links)
             .iter_mut()
             .filter_map(|link| link.socket.take())

@@ -27,7 +27,7 @@ use tempfile::TempDir;
 
 use crate::support::{Server, in_task, major, program, restore, servers, until};
 
-pub struct Surroundings {
+pub(crate) struct Surroundings {
     servers: ServerEndpoints,
     settings: RecorderLimits,
     pub destination: Mutex<BackupDestination>,
@@ -62,14 +62,14 @@ impl RecorderEnvironment for Surroundings {
     }
 }
 
-pub struct Recorder {
+pub(crate) struct Recorder {
     pub site: Arc<Surroundings>,
     thread: Option<JoinHandle<()>>,
     directory: TempDir,
 }
 
 impl Recorder {
-    pub fn start(list: &[&Server], choose: impl FnOnce(&mut RecorderLimits)) -> Self {
+    pub(crate) fn start(list: &[&Server], choose: impl FnOnce(&mut RecorderLimits)) -> Self {
         assert!(
             major() >= 7,
             "recording needs version 7.0; set MIDSHIPS_REDIS_SERVER, or pass `--skip continuous`"
@@ -108,17 +108,17 @@ impl Recorder {
     }
 
     /// `down` makes a file of the store's directory, so that every request fails.
-    pub fn set_store(&self, state: &str) {
+    pub(crate) fn set_store(&self, state: &str) {
         let next = self.directory.path().join("next");
         symlink(state, &next).unwrap();
         std::fs::rename(next, self.directory.path().join("store")).unwrap();
     }
 
-    pub fn chains(&self) -> PathBuf {
+    pub(crate) fn chains(&self) -> PathBuf {
         self.directory.path().join("up/release.continuous")
     }
 
-    pub fn resume(&mut self) {
+    pub(crate) fn resume(&mut self) {
         let site = self.site.clone();
         site.is_stopping.store(false, Ordering::Relaxed);
         self.thread = Some(std::thread::spawn(move || {
@@ -126,7 +126,7 @@ impl Recorder {
         }));
     }
 
-    pub fn stop(&mut self) {
+    pub(crate) fn stop(&mut self) {
         self.site.is_stopping.store(true, Ordering::Relaxed);
         if let Some(thread) = self.thread.take() {
             thread.join().unwrap();
@@ -134,7 +134,7 @@ impl Recorder {
     }
 
     /// As after SIGKILL, the store never gets what was buffered during `work`.
-    pub fn kill_after(&mut self, work: impl FnOnce()) {
+    pub(crate) fn kill_after(&mut self, work: impl FnOnce()) {
         self.set_store("down");
         work();
         self.stop();
@@ -142,7 +142,7 @@ impl Recorder {
     }
 
     /// Waits until all writes so far can be restored, and returns a moment after them.
-    pub fn settle(&self) -> RecoveryTarget {
+    pub(crate) fn settle(&self) -> RecoveryTarget {
         let pass = || {
             let time = now();
             until(|| self.site.status.lock().unwrap().recoverable > Some(time));
@@ -153,7 +153,7 @@ impl Recorder {
     }
 
     /// Waits until a gap with this cause has closed.
-    pub fn await_gap(&self, cause: &str) {
+    pub(crate) fn await_gap(&self, cause: &str) {
         until(|| {
             self.site
                 .status
@@ -167,7 +167,7 @@ impl Recorder {
     }
 
     /// The end of the newest window, whatever it holds.
-    pub fn end(&self) -> RecoveryTarget {
+    pub(crate) fn end(&self) -> RecoveryTarget {
         let recording = self.recording();
         RecoveryTarget::EndOf(
             recording
@@ -181,7 +181,7 @@ impl Recorder {
         )
     }
 
-    pub fn recording(&self) -> ContinuousBackup {
+    pub(crate) fn recording(&self) -> ContinuousBackup {
         ContinuousBackup::read(
             &self.site.destination().unwrap().store,
             DecryptionKeys::default(),
@@ -189,12 +189,12 @@ impl Recorder {
         .unwrap()
     }
 
-    pub fn replay(&self, moment: &RecoveryTarget) -> Result<ReplayedBackup> {
+    pub(crate) fn replay(&self, moment: &RecoveryTarget) -> Result<ReplayedBackup> {
         self.replay_with(moment, None, ReplayOptions::default())
     }
 
     /// Replays with the `redis.conf` of a release.
-    pub fn replay_with(
+    pub(crate) fn replay_with(
         &self,
         moment: &RecoveryTarget,
         configuration: Option<&str>,
@@ -217,7 +217,7 @@ impl Recorder {
     }
 
     /// A new server with the data of a moment.
-    pub fn restored(&self, moment: &RecoveryTarget) -> Result<Server> {
+    pub(crate) fn restored(&self, moment: &RecoveryTarget) -> Result<Server> {
         let (replayed, server) = (self.replay(moment)?, Server::start(""));
         restore(&replayed.source, &server, Never).map(|_| server)
     }
@@ -230,7 +230,7 @@ impl Drop for Recorder {
 }
 
 /// A master and its replicas, once they are in sync.
-pub fn replicated(replicas: usize, settings: &str) -> Vec<Server> {
+pub(crate) fn replicated(replicas: usize, settings: &str) -> Vec<Server> {
     let settings = format!("repl-diskless-sync-delay 0\nrepl-backlog-size 32mb\n{settings}");
     let mut list = vec![Server::start(&settings)];
     for _ in 0..replicas {

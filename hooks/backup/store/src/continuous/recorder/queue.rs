@@ -53,7 +53,7 @@ impl QueueState {
     /// Whether a base backup whose earliest restorable time is `ready` can be restored yet. That
     /// requires an uploaded log segment from after that time.
     #[must_use]
-    pub fn has_window(&self, ready: i64) -> bool {
+    pub(crate) fn has_window(&self, ready: i64) -> bool {
         ready < self.schedule.through() && self.sealed.is_empty()
     }
 

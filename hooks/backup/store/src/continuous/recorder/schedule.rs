@@ -34,7 +34,7 @@ struct SealedSegment {
 }
 
 impl UploadSchedule {
-    pub fn new(settings: &RecorderLimits) -> Self {
+    pub(crate) fn new(settings: &RecorderLimits) -> Self {
         Self {
             tick: settings.tick,
             interval_ticks: settings.interval_ticks,
@@ -43,12 +43,12 @@ impl UploadSchedule {
         }
     }
 
-    pub fn note_write(&mut self, time: i64) {
+    pub(crate) fn note_write(&mut self, time: i64) {
         self.last_write = self.last_write.max(time);
     }
 
     /// The end of the recovery window, as of the last segment that was queued for upload.
-    pub fn through(&self) -> i64 {
+    pub(crate) fn through(&self) -> i64 {
         self.last.as_ref().map_or(0, |last| last.through)
     }
 
@@ -74,7 +74,12 @@ impl UploadSchedule {
     /// Whether to queue the open segment for upload now. A role change and the start of the first
     /// recovery window are uploaded without delay. `ready` is the earliest time that can be
     /// restored from a base backup.
-    pub fn is_due(&self, now: Instant, head: &RecordingMetadata, ready: Option<i64>) -> bool {
+    pub(crate) fn is_due(
+        &self,
+        now: Instant,
+        head: &RecordingMetadata,
+        ready: Option<i64>,
+    ) -> bool {
         self.last.as_ref().is_none_or(|last| {
             let interval = self.interval(head);
             (&last.site, last.ready) != (head.site(), ready)
@@ -85,7 +90,12 @@ impl UploadSchedule {
 
     /// Records that a segment is sealed, and writes into its head when readers can expect the next
     /// one.
-    pub fn note_upload(&mut self, now: Instant, head: &mut RecordingMetadata, ready: Option<i64>) {
+    pub(crate) fn note_upload(
+        &mut self,
+        now: Instant,
+        head: &mut RecordingMetadata,
+        ready: Option<i64>,
+    ) {
         self.last = Some(SealedSegment {
             time: now,
             through: head.through,

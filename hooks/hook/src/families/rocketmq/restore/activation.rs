@@ -24,7 +24,7 @@ const OFFSET_FLUSH: Duration = Duration::from_secs(6);
 
 /// The staging directory on the master's volume, which collects the parts of the store that are
 /// copied from the replica `source`.
-pub fn stage(source: &SourceReplica) -> String {
+pub(crate) fn stage(source: &SourceReplica) -> String {
     format!("restore/{}-{}", source.replica.pod, source.log_end)
 }
 
@@ -41,7 +41,7 @@ fn topic_members(topics: &BTreeMap<String, u32>) -> String {
 }
 
 /// The last step in restoring a master from a replica: it makes the staged copy the master's store.
-pub struct StoreActivation {
+pub(crate) struct StoreActivation {
     pub client: Client,
     pub servers: RocketmqAdapter,
     pub desired: DesiredRelease,
@@ -53,7 +53,11 @@ pub struct StoreActivation {
 impl StoreActivation {
     /// Activates the staged store. `expired` are the staged parts to drop, and `topics` those to
     /// add to the configuration.
-    pub async fn run(self, expired: Vec<String>, topics: BTreeMap<String, u32>) -> CopyResult {
+    pub(crate) async fn run(
+        self,
+        expired: Vec<String>,
+        topics: BTreeMap<String, u32>,
+    ) -> CopyResult {
         self.continue_queues().await?;
         tokio::time::sleep(OFFSET_FLUSH).await;
         let (files, stage) = (BrokerFiles(&self.client, &self.master), stage(&self.source));

@@ -23,7 +23,7 @@ use crate::families::rocketmq::store::queues::queue_at;
 use crate::output::clock::Clock;
 
 /// The engine adapter that restores the stores of masters from their replicas.
-pub struct RestoreAdapter {
+pub(crate) struct RestoreAdapter {
     servers: RocketmqAdapter,
     desired: DesiredRelease,
     retention: Duration,
@@ -45,7 +45,11 @@ async fn copy(
 
 impl RestoreAdapter {
     /// Creates the adapter for a release whose brokers keep messages for `retention`.
-    pub fn new(servers: RocketmqAdapter, desired: DesiredRelease, retention: Duration) -> Self {
+    pub(crate) fn new(
+        servers: RocketmqAdapter,
+        desired: DesiredRelease,
+        retention: Duration,
+    ) -> Self {
         Self {
             servers,
             desired,

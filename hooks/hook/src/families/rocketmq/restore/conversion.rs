@@ -14,7 +14,7 @@ use crate::output::log;
 
 /// The progress of the conversion to controllers, as read from the brokers' volumes.
 #[derive(Default)]
-pub struct ControllerConversionStatus {
+pub(crate) struct ControllerConversionStatus {
     /// Whether the conversion is still needed, because some volume belongs to a broker with a fixed
     /// role (master or replica) instead of an elected one.
     pub is_due: bool,
@@ -30,7 +30,10 @@ pub struct ControllerConversionStatus {
 }
 
 /// Reads the conversion state from each broker's volume, without waiting.
-pub async fn survey(client: &Client, desired: &DesiredRelease) -> ControllerConversionStatus {
+pub(crate) async fn survey(
+    client: &Client,
+    desired: &DesiredRelease,
+) -> ControllerConversionStatus {
     let mut survey = ControllerConversionStatus::default();
     for group in groups(desired) {
         let reports = join_all(
@@ -54,7 +57,10 @@ pub async fn survey(client: &Client, desired: &DesiredRelease) -> ControllerConv
 }
 
 /// Waits until each group has a running pod, as after an install or a start. The other operations report a group that stays down.
-pub async fn await_survey(client: &Client, desired: &DesiredRelease) -> ControllerConversionStatus {
+pub(crate) async fn await_survey(
+    client: &Client,
+    desired: &DesiredRelease,
+) -> ControllerConversionStatus {
     let started = Instant::now();
     loop {
         let found = survey(client, desired).await;
@@ -67,7 +73,10 @@ pub async fn await_survey(client: &Client, desired: &DesiredRelease) -> Controll
 }
 
 /// Whether the apply enables or disables the controllers of existing brokers.
-pub async fn changes_mode(client: &Client, desired: &DesiredRelease) -> Result<bool, Failure> {
+pub(crate) async fn changes_mode(
+    client: &Client,
+    desired: &DesiredRelease,
+) -> Result<bool, Failure> {
     let cluster = desired.full_name.clone();
     let answer = client.ask(&Query::StatefulSets { cluster }).await?;
     Ok(matches!(answer, Answer::StatefulSets(sets) if desired.changes_mode(&sets)))

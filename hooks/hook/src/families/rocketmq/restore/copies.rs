@@ -43,7 +43,7 @@ type BackgroundRead<T> = BackgroundRequest<Result<T, RequestFailure>>;
 type ReplicaAndMaster = [(Broker, u64); 2];
 
 /// The engine adapter for seeding replicas, rewinding offsets and registering broker groups.
-pub struct ReplicaRepairAdapter {
+pub(crate) struct ReplicaRepairAdapter {
     servers: RocketmqAdapter,
     desired: DesiredRelease,
     retention: Duration,
@@ -58,7 +58,11 @@ pub struct ReplicaRepairAdapter {
 }
 
 impl ReplicaRepairAdapter {
-    pub fn new(servers: RocketmqAdapter, desired: DesiredRelease, retention: Duration) -> Self {
+    pub(crate) fn new(
+        servers: RocketmqAdapter,
+        desired: DesiredRelease,
+        retention: Duration,
+    ) -> Self {
         Self {
             servers,
             desired,
@@ -261,13 +265,6 @@ impl ReplicaRepairAdapter {
                 .await?;
         }
         Ok(())
-    }
-}
-
-fn unsupported(what: &impl std::fmt::Debug) -> RequestFailure {
-    RequestFailure {
-        object: format!("{what:?}"),
-        why: "this hook does not support it".to_owned(),
     }
 }
 

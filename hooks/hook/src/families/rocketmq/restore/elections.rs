@@ -11,7 +11,7 @@ use crate::families::rocketmq::adapter::RocketmqAdapter;
 use crate::output::failure::Failure;
 
 /// Returns the masters that this phase restarts or removes, and the brokers that may replace them.
-pub async fn affected(
+pub(crate) async fn affected(
     client: &Client,
     servers: &RocketmqAdapter,
     desired: &DesiredRelease,
@@ -54,7 +54,7 @@ pub async fn affected(
 
 /// Refuses the run if a replica differs from its master in a way that clients would see, or cannot
 /// be compared. The operations handle brokers that do not respond.
-pub async fn require_alike(
+pub(crate) async fn require_alike(
     client: &Client,
     servers: &RocketmqAdapter,
     brokers: &[Broker],

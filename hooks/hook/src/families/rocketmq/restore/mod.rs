@@ -44,7 +44,7 @@ use crate::output::log;
 /// Creates the operations that restore masters. It restricts `brokers.discardUnreadMessages` to the
 /// pods whose data the user has agreed to lose.
 #[derive(Clone)]
-pub struct RestorePlanner {
+pub(crate) struct RestorePlanner {
     desired: DesiredRelease,
     given_up: BTreeSet<String>,
     /// `brokers.discardGroups`.
@@ -52,7 +52,7 @@ pub struct RestorePlanner {
 }
 
 impl RestorePlanner {
-    pub fn new(
+    pub(crate) fn new(
         mut desired: DesiredRelease,
         given_up: Option<BTreeSet<String>>,
         groups: Vec<u32>,
@@ -66,13 +66,13 @@ impl RestorePlanner {
     }
 
     /// Restores the masters that can be restored now.
-    pub fn now(&self, phase: Phase) -> RestoreMasters {
+    pub(crate) fn now(&self, phase: Phase) -> RestoreMasters {
         self.limit(RestoreMasters::now(self.desired.clone(), phase))
     }
 
     /// Calls `restore` repeatedly, until no master is left to restore. Each plan restores the
     /// groups that it can, so only the last plan reports the groups that cannot be restored.
-    pub fn finish(
+    pub(crate) fn finish(
         &self,
         restore: impl Fn(&RestoreMasters) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
@@ -91,7 +91,7 @@ impl RestorePlanner {
 }
 
 /// The tasks that follow a release's other operations, in order.
-pub fn tasks(scope: OperationScope) -> &'static [CopyTask] {
+pub(crate) fn tasks(scope: OperationScope) -> &'static [CopyTask] {
     match scope {
         OperationScope::Reconcile => &[CopyTask::RepairReplicas, CopyTask::RewindOffsets],
         OperationScope::HealingRestarts | OperationScope::Refill => &[CopyTask::SeedReplicas],
@@ -102,7 +102,7 @@ pub fn tasks(scope: OperationScope) -> &'static [CopyTask] {
 
 /// The operations on the stores of a release's brokers.
 #[derive(Clone)]
-pub struct StoreOperations {
+pub(crate) struct StoreOperations {
     /// The release's desired state, with the user's consent to data loss.
     pub restores: RestorePlanner,
     pub namespace: String,
@@ -231,7 +231,11 @@ impl StoreOperations {
 
     /// Runs a task until it has no work. Each plan covers the brokers that it can, so only the last
     /// plan reports the brokers that it cannot handle.
-    pub fn finish(&self, task: CopyTask, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
+    pub(crate) fn finish(
+        &self,
+        task: CopyTask,
+        execution: &PhaseExecution<'_>,
+    ) -> Result<(), Failure> {
         for _ in &self.restores.desired.brokers {
             let Some(operation) = self.due(task, execution)? else {
                 break;
@@ -249,7 +253,7 @@ impl StoreOperations {
     }
 
     /// Repairs the replicas of the pods in `masters`, so that they match their masters.
-    pub fn align_with(
+    pub(crate) fn align_with(
         &self,
         request: &MemberRequest,
         masters: &[String],
@@ -455,7 +459,7 @@ impl StoreOperations {
 }
 
 /// A session that also runs the store operations, before and after the release's other operations.
-pub struct SessionWithStoreRepairs {
+pub(crate) struct SessionWithStoreRepairs {
     /// The release's other operations.
     pub session: Box<dyn ReleaseSession>,
     /// The operations that restore masters and fill replicas, before and after the other

@@ -15,7 +15,7 @@ use crate::output::log;
 
 /// The staging directory on the replica's volume, which collects the copied parts of the donor's
 /// store.
-pub fn stage(seed: &ReplicaFileCopy) -> String {
+pub(crate) fn stage(seed: &ReplicaFileCopy) -> String {
     match seed.epoch {
         0 => format!("restore/{}-{}", seed.donor.pod, seed.start),
         epoch => format!("restore/{}-{}-{epoch}", seed.donor.pod, seed.start),
@@ -24,7 +24,7 @@ pub fn stage(seed: &ReplicaFileCopy) -> String {
 
 /// Copies parts of a running broker's store to the replica's staging directory. A queue entry that
 /// the broker appends meanwhile may arrive incomplete, so such queues are truncated.
-pub async fn copy(
+pub(crate) async fn copy(
     client: Client,
     servers: RocketmqAdapter,
     seed: Box<ReplicaFileCopy>,
@@ -54,7 +54,7 @@ pub async fn copy(
 
 /// Finishes copying a store to a replica: copies the state that must be as recent as possible, and
 /// marks the staged store as complete.
-pub async fn seal(client: Client, seed: Box<ReplicaFileCopy>) -> CopyResult {
+pub(crate) async fn seal(client: Client, seed: Box<ReplicaFileCopy>) -> CopyResult {
     let (files, stage) = (BrokerFiles(&client, &seed.replica), stage(&seed));
     let name = files
         .receive(
@@ -93,7 +93,7 @@ async fn await_marker(servers: &RocketmqAdapter, seed: &ReplicaFileCopy) -> Copy
 
 /// Restarts a replica and removes `queues` from its store. Does nothing if the replica's start time
 /// is no longer `boot`, because it has then restarted already.
-pub async fn prune(
+pub(crate) async fn prune(
     client: Client,
     servers: RocketmqAdapter,
     seed: Box<ReplicaFileCopy>,

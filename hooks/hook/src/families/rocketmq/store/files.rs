@@ -20,7 +20,7 @@ const EDIT_TIMEOUT: Duration = Duration::from_mins(10);
 /// attempts, because each runs longer than the command that started it.
 const TRIES: u32 = 5;
 
-pub type CopyResult = Result<(), RequestFailure>;
+pub(crate) type CopyResult = Result<(), RequestFailure>;
 type ScriptOutput = Result<BTreeSet<String>, RequestFailure>;
 
 pub(super) fn script(words: &[&str], rest: &[String]) -> Vec<String> {
@@ -31,7 +31,7 @@ pub(super) fn script(words: &[&str], rest: &[String]) -> Vec<String> {
         .collect()
 }
 
-pub fn fault(broker: &Broker, why: impl Into<String>) -> RequestFailure {
+pub(crate) fn fault(broker: &Broker, why: impl Into<String>) -> RequestFailure {
     RequestFailure {
         object: format!("pod {}", broker.pod),
         why: why.into(),
@@ -40,7 +40,7 @@ pub fn fault(broker: &Broker, why: impl Into<String>) -> RequestFailure {
 
 /// The files on one broker's volume.
 #[derive(Clone, Copy)]
-pub struct BrokerFiles<'a>(pub &'a Client, pub &'a Broker);
+pub(crate) struct BrokerFiles<'a>(pub &'a Client, pub &'a Broker);
 
 impl BrokerFiles<'_> {
     async fn exec(self, command: Vec<String>, timeout: Duration) -> ScriptOutput {
@@ -48,7 +48,7 @@ impl BrokerFiles<'_> {
     }
 
     /// Runs a `store.sh` command with `input` on its standard input.
-    pub async fn feed(self, words: &[&str], input: &[u8]) -> ScriptOutput {
+    pub(crate) async fn feed(self, words: &[&str], input: &[u8]) -> ScriptOutput {
         self.lines(
             self.0
                 .exec_with_input(&self.1.pod, CONTAINER, &script(words, &[]), input)
@@ -65,12 +65,12 @@ impl BrokerFiles<'_> {
     }
 
     /// Runs a command of the script within the engine's time limit, and returns its lines.
-    pub async fn run(self, words: &[&str]) -> ScriptOutput {
+    pub(crate) async fn run(self, words: &[&str]) -> ScriptOutput {
         self.exec(script(words, &[]), TIMEOUT).await
     }
 
     /// Runs a command that may take minutes, with the further arguments `rest`.
-    pub async fn edit(self, words: &[&str], rest: &[String]) -> ScriptOutput {
+    pub(crate) async fn edit(self, words: &[&str], rest: &[String]) -> ScriptOutput {
         self.exec(script(words, rest), EDIT_TIMEOUT).await
     }
 
@@ -78,7 +78,7 @@ impl BrokerFiles<'_> {
     /// them as a tar archive on `from`. This broker deletes every staging directory except `stage`,
     /// then unpacks the archive into `restore/incoming-NAME`. Returns `NAME`, or an error if the
     /// transfer was incomplete.
-    pub async fn receive(
+    pub(crate) async fn receive(
         self,
         from: &Broker,
         verb: &str,
@@ -113,16 +113,16 @@ struct CopyTask<C> {
 }
 
 /// The copy that is running, or the last one if it failed.
-pub struct BackgroundCopyRunner<C>(RefCell<Option<CopyTask<C>>>);
+pub(crate) struct BackgroundCopyRunner<C>(RefCell<Option<CopyTask<C>>>);
 
 impl<C: Clone + PartialEq> BackgroundCopyRunner<C> {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self(RefCell::new(None))
     }
 
     /// Starts a copy, or keeps waiting for the running one. Returns `Ok` if the copy is still
     /// running when the command's timeout expires.
-    pub async fn run(
+    pub(crate) async fn run(
         &self,
         command: &C,
         start: impl Future<Output = CopyResult> + Send + 'static,

@@ -2,6 +2,6 @@
 //!
 //! Parts are staged beside the store, so a copy resumes after an interruption and no broker reads a partial one.
 
-pub mod files;
-pub mod queues;
-pub mod volume;
+pub(crate) mod files;
+pub(crate) mod queues;
+pub(crate) mod volume;

@@ -17,13 +17,13 @@ const AT_ONCE: usize = 8;
 const QUEUES_PER_COMMAND: usize = 200;
 
 /// Parses the topic and the queue ID from a `consumequeue` path.
-pub fn queue_at(path: &str) -> Option<Queue> {
+pub(crate) fn queue_at(path: &str) -> Option<Queue> {
     let (topic, id) = path.strip_prefix("consumequeue/")?.split_once('/')?;
     Some((topic.to_owned(), id.parse().ok()?))
 }
 
 /// The first offset of each queue, or the offset of its next message.
-pub async fn bounds(
+pub(crate) async fn bounds(
     servers: &RocketmqAdapter,
     broker: &Broker,
     queues: BTreeSet<Queue>,
@@ -43,7 +43,7 @@ pub async fn bounds(
 }
 
 /// The committed offsets of the groups and topics that a broker has.
-pub async fn positions(
+pub(crate) async fn positions(
     servers: &RocketmqAdapter,
     broker: &Broker,
 ) -> Result<Vec<CommittedOffset>, RequestFailure> {
@@ -89,7 +89,7 @@ pub async fn positions(
 }
 
 /// Commits an offset for the consumer group and the queue that `position` names.
-pub async fn commit(
+pub(crate) async fn commit(
     servers: &RocketmqAdapter,
     broker: &Broker,
     position: &CommittedOffset,
@@ -107,7 +107,7 @@ pub async fn commit(
 
 /// Sets the end offset of each consume queue in `directory` on the volume. A queue is truncated at
 /// the start of its range in `ends`, and then padded up to the end of that range.
-pub async fn set_ends(
+pub(crate) async fn set_ends(
     files: BrokerFiles<'_>,
     directory: &str,
     ends: &BTreeMap<Queue, Range<u64>>,
@@ -119,7 +119,7 @@ pub async fn set_ends(
 }
 
 /// The arguments of each `set-ends` command.
-pub fn end_arguments(ends: &BTreeMap<Queue, Range<u64>>) -> Vec<Vec<String>> {
+pub(crate) fn end_arguments(ends: &BTreeMap<Queue, Range<u64>>) -> Vec<Vec<String>> {
     let words = |((topic, id), entries): (&Queue, &Range<u64>)| {
         [
             format!("{topic}/{id}"),

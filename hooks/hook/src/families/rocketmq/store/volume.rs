@@ -20,7 +20,7 @@ const FULL_PERCENT: u64 = 90;
 const PAUSES: [u64; 6] = [1, 2, 4, 8, 16, 30];
 
 /// The location of a broker store: a pod's volume or a local directory.
-pub enum StoreLocation<'a> {
+pub(crate) enum StoreLocation<'a> {
     Pod(BrokerFiles<'a>),
     Directory(PathBuf),
 }
@@ -66,7 +66,11 @@ async fn retrying<T>(attempt: impl AsyncFn() -> Result<T, Problem>) -> Result<T,
 
 impl StoreLocation<'_> {
     /// Runs a command that can be repeated, and repeats it if its connection or its pod fails.
-    pub async fn persist(&self, words: &[&str], input: &[u8]) -> Result<BTreeSet<String>, Problem> {
+    pub(crate) async fn persist(
+        &self,
+        words: &[&str],
+        input: &[u8],
+    ) -> Result<BTreeSet<String>, Problem> {
         match self {
             Self::Pod(_) => retrying(async || self.run(words, input).await).await,
             Self::Directory(_) => self.run(words, input).await,
@@ -74,7 +78,11 @@ impl StoreLocation<'_> {
     }
 
     /// Runs a command of the script, and returns its lines.
-    pub async fn run(&self, words: &[&str], input: &[u8]) -> Result<BTreeSet<String>, Problem> {
+    pub(crate) async fn run(
+        &self,
+        words: &[&str],
+        input: &[u8],
+    ) -> Result<BTreeSet<String>, Problem> {
         match self {
             Self::Pod(files) => {
                 let lines = if input.is_empty() {
@@ -98,7 +106,7 @@ impl StoreLocation<'_> {
 }
 
 /// Parses the output of the script's command `volume`.
-pub fn parse(lines: &BTreeSet<String>) -> BrokerVolumeState {
+pub(crate) fn parse(lines: &BTreeSet<String>) -> BrokerVolumeState {
     let numbers = |key: &str| -> Vec<u64> {
         let words = lines.iter().filter_map(|line| line.strip_prefix(key));
         words

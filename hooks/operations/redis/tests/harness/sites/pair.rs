@@ -34,7 +34,7 @@ struct Recording {
 }
 
 #[derive(Clone, Debug)]
-pub struct Pair {
+pub(crate) struct Pair {
     pub sites: [Site; 2],
     /// The site whose Job is running.
     pub active: usize,
@@ -52,7 +52,7 @@ fn microseconds(moment: Moment) -> i64 {
 
 impl Pair {
     /// A primary, and a standby that has yet to sync.
-    pub fn new(primary: Site, mut standby: Site) -> Self {
+    pub(crate) fn new(primary: Site, mut standby: Site) -> Self {
         standby.state.clear();
         for server in &mut standby.servers {
             (server.is_fed, server.writes, server.saved) = (false, 0, 0);

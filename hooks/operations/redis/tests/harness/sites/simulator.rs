@@ -17,13 +17,13 @@ use midships_model::redis::other_site::SiteStatus;
 use midships_operations_redis::cluster_standby::SiteCommand;
 use midships_operations_redis::{Answer, Command, DesiredRelease, Query, layout};
 
-pub const CHAIN: &str = "20260131T020000Z-0013fa";
-pub const TICK: u64 = 500;
+pub(crate) const CHAIN: &str = "20260131T020000Z-0013fa";
+pub(crate) const TICK: u64 = 500;
 const RESTART: u64 = 2_000;
 
 #[derive(Clone, Debug, Default)]
 #[allow(clippy::struct_excessive_bools, reason = "they vary independently")]
-pub struct Server {
+pub(crate) struct Server {
     pub pod: String,
     pub shard: usize,
     pub is_standby: bool,
@@ -51,7 +51,7 @@ pub struct Server {
 
 #[derive(Clone, Debug)]
 #[allow(clippy::struct_excessive_bools, reason = "they vary independently")]
-pub struct Site {
+pub(crate) struct Site {
     pub now: Moment,
     pub servers: Vec<Server>,
     pub state: BTreeMap<String, String>,
@@ -129,7 +129,7 @@ impl Site {
     }
 
     /// A cluster whose clients keep writing.
-    pub fn primary(desired: &DesiredRelease) -> Self {
+    pub(crate) fn primary(desired: &DesiredRelease) -> Self {
         let mut site = Self::new(desired);
         let (layout, all) = (site.layout.clone(), 0..site.servers.len());
         for server in &mut site.servers {
@@ -143,7 +143,7 @@ impl Site {
     }
 
     /// A standby that has yet to apply the last writes.
-    pub fn standby(desired: &DesiredRelease) -> Self {
+    pub(crate) fn standby(desired: &DesiredRelease) -> Self {
         let mut site = Self::new(desired);
         site.has_feeder = true;
         for server in &mut site.servers {
@@ -153,21 +153,21 @@ impl Site {
         site
     }
 
-    pub fn record(&self) -> StandbyRecord {
+    pub(crate) fn record(&self) -> StandbyRecord {
         StandbyRecord::read(&self.state)
     }
 
     /// Returns to the start of the harness's clock.
-    pub fn rewind(&mut self) {
+    pub(crate) fn rewind(&mut self) {
         self.now = BEGINNING;
         self.servers.iter_mut().for_each(|it| it.up_from = 0);
     }
 
-    pub fn advance_by(&mut self, milliseconds: u64) {
+    pub(crate) fn advance_by(&mut self, milliseconds: u64) {
         self.advance(self.now + milliseconds);
     }
 
-    pub fn is_up(&self, server: &Server) -> bool {
+    pub(crate) fn is_up(&self, server: &Server) -> bool {
         server.up_from <= self.now
     }
 
@@ -182,7 +182,7 @@ impl Site {
     }
 
     /// The servers on which a write would succeed.
-    pub fn writable(&self) -> Vec<usize> {
+    pub(crate) fn writable(&self) -> Vec<usize> {
         let accepts = |(index, it): &(usize, &Server)| {
             !it.slots.is_empty() && it.fence == 0 && self.is_up(it) && self.is_serving(*index)
         };
@@ -195,7 +195,7 @@ impl Site {
     }
 
     /// A container restarts, and its start script carries out the stored order.
-    pub fn restart(&mut self, index: usize) {
+    pub(crate) fn restart(&mut self, index: usize) {
         if let Some(order) = self.servers[index].order.take() {
             if order == RoleChangeCommand::Demote
                 && self.writable().contains(&index)
@@ -402,7 +402,7 @@ impl Site {
     }
 
     /// The servers and their clients act.
-    pub fn serve(&mut self) {
+    pub(crate) fn serve(&mut self) {
         if let Some((index, _, stays_down)) =
             self.accident.take_if(|(_, time, _)| *time <= self.now)
         {

@@ -21,7 +21,7 @@ pub const CLAIMS: &str = "MIDSHIPS_TRANSFERS";
 /// A transfer lock, as a name server stores it.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(untagged)]
-pub enum TransferLock {
+pub(crate) enum TransferLock {
     /// A lock that this version can read completely.
     Known(Box<TopicTransferPlan>),
     /// A lock of which only the owner can be read.
@@ -34,7 +34,7 @@ pub enum TransferLock {
 impl TransferLock {
     /// Parses a lock. If it is unreadable, the whole text counts as its owner.
     #[must_use]
-    pub fn read(text: &str) -> Self {
+    pub(crate) fn read(text: &str) -> Self {
         serde_json::from_str(text).unwrap_or_else(|_| Self::Owned {
             owner: text.to_owned(),
         })
@@ -42,7 +42,7 @@ impl TransferLock {
 
     /// Namespace and full name of the release that moves the topic.
     #[must_use]
-    pub fn owner(&self) -> &str {
+    pub(crate) fn owner(&self) -> &str {
         match self {
             Self::Known(transfer) => &transfer.owner,
             Self::Owned { owner } => owner,
@@ -51,7 +51,7 @@ impl TransferLock {
 
     /// The problem to report when another release is transferring the topic.
     #[must_use]
-    pub fn problem(&self, topic: &str, server: &str) -> Problem {
+    pub(crate) fn problem(&self, topic: &str, server: &str) -> Problem {
         Problem {
             object: format!("topic {topic}"),
             why: format!(

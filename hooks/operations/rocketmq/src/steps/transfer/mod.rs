@@ -42,7 +42,8 @@ use crate::query::Observation;
 use crate::view::{ObservationReader, settings_query};
 use crate::vocabulary::{Command, Query, tell};
 use crate::{lag, metadata};
-pub use claim::{CLAIMS, TransferLock};
+pub use claim::CLAIMS;
+pub(crate) use claim::TransferLock;
 pub(crate) use claim::{held as held_claim, query as claim_query};
 pub(crate) use drain::{POP, consuming, timed};
 pub use plan::{

@@ -272,7 +272,7 @@ impl TopicTransferPlan {
     /// Replaces the route refresh interval and the drain timeout. A resumed transfer takes both
     /// from the current values instead of its stored plan.
     #[must_use]
-    pub fn with_budgets(mut self, route_refresh_seconds: u64, drain_seconds: u64) -> Self {
+    pub(crate) fn with_budgets(mut self, route_refresh_seconds: u64, drain_seconds: u64) -> Self {
         self.route_refresh_seconds = route_refresh_seconds;
         self.drain_seconds = drain_seconds;
         self

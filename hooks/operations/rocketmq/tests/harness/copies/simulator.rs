@@ -15,14 +15,14 @@ use midships_operations_rocketmq::copies::vocabulary::{
 };
 use midships_operations_workloads::discard::LogComparison;
 
-pub const FILE: u64 = 4;
+pub(crate) const FILE: u64 = 4;
 /// The queue of a deleted topic, and one that the master has lost.
-pub const DELETED: &str = "consumequeue/deleted";
-pub const LOST: &str = "consumequeue/lost";
+pub(crate) const DELETED: &str = "consumequeue/deleted";
+pub(crate) const LOST: &str = "consumequeue/lost";
 const START: Moment = 3000;
 
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Server {
+pub(crate) struct Server {
     /// The messages, by offset.
     pub log: BTreeMap<u64, u64>,
     pub queues: BTreeSet<String>,
@@ -42,7 +42,7 @@ pub struct Server {
 }
 
 impl Server {
-    pub fn new(offsets: std::ops::Range<u64>) -> Self {
+    pub(crate) fn new(offsets: std::ops::Range<u64>) -> Self {
         let mut server = Self {
             log: offsets.map(|offset| (offset, offset)).collect(),
             queues: ["consumequeue/busy".to_owned()].into(),
@@ -53,7 +53,7 @@ impl Server {
         server
     }
 
-    pub fn report(&self) -> CommitLogExtent {
+    pub(crate) fn report(&self) -> CommitLogExtent {
         let mut log = CommitLogExtent::default();
         log.start = self.log.keys().next().copied().unwrap_or(0);
         log.end = self.log.keys().last().map_or(0, |last| last + 1);
@@ -95,7 +95,7 @@ impl Server {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Group {
+pub(crate) struct Group {
     pub brokers: Vec<Broker>,
     pub servers: Vec<Server>,
     pub is_elected: bool,
@@ -131,7 +131,7 @@ impl Group {
             })
     }
 
-    pub fn hold(&mut self, broker: &Broker, now: Moment) {
+    pub(crate) fn hold(&mut self, broker: &Broker, now: Moment) {
         let (drain, server) = (self.drain, self.server(broker));
         let is_drained =
             drain.is_none_or(|time| server.closed.is_some_and(|since| since + time <= now));

@@ -220,7 +220,7 @@ impl Site {
 }
 
 impl RemoteAddress {
-    pub fn address(&self) -> String {
+    pub(crate) fn address(&self) -> String {
         // Port 0 means that the peer is not a server, but the bucket location of a Redis Cluster's
         // write log.
         if self.port == 0 {

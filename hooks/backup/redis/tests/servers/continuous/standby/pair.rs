@@ -22,7 +22,7 @@ use midships_model::redis::cluster_standby::{
 use crate::continuous::recorder::Recorder;
 use crate::support::{Server, cluster, in_task, until};
 
-pub struct Surroundings {
+pub(crate) struct Surroundings {
     settings: StandbySettings,
     store: Store,
     pub record: Mutex<StandbyRecord>,
@@ -63,7 +63,7 @@ impl StandbyEnvironment for Surroundings {
     }
 }
 
-pub struct Pair {
+pub(crate) struct Pair {
     pub recorder: Recorder,
     pub nodes: Vec<Server>,
     /// Shard by shard.
@@ -75,13 +75,18 @@ pub struct Pair {
 
 impl Pair {
     /// A primary of two shards with some keys. The feeder is not running yet.
-    pub fn new(shards: usize, per_shard: usize, delay: Duration, base_interval: Duration) -> Self {
+    pub(crate) fn new(
+        shards: usize,
+        per_shard: usize,
+        delay: Duration,
+        base_interval: Duration,
+    ) -> Self {
         Self::recorded_with(shards, per_shard, delay, |settings| {
             settings.base_interval = base_interval;
         })
     }
 
-    pub fn recorded_with(
+    pub(crate) fn recorded_with(
         shards: usize,
         per_shard: usize,
         delay: Duration,
@@ -130,14 +135,14 @@ impl Pair {
         pair
     }
 
-    pub fn following(per_shard: usize) -> Self {
+    pub(crate) fn following(per_shard: usize) -> Self {
         let mut pair = Self::new(2, per_shard, Duration::ZERO, Duration::from_hours(1));
         pair.resume();
         pair.await_equal();
         pair
     }
 
-    pub fn write(&self, command: &str) {
+    pub(crate) fn write(&self, command: &str) {
         let is_accepted = |node: &Server| {
             !["MOVED", "EXECABORT"]
                 .iter()
@@ -146,7 +151,7 @@ impl Pair {
         assert!(self.nodes.iter().any(is_accepted), "{command}");
     }
 
-    pub fn resume(&mut self) {
+    pub(crate) fn resume(&mut self) {
         let (site, listener) = (self.site.clone(), self.listener.clone());
         site.is_stopping.store(false, Ordering::Relaxed);
         self.thread = Some(std::thread::spawn(move || {
@@ -154,14 +159,14 @@ impl Pair {
         }));
     }
 
-    pub fn stop(&mut self) {
+    pub(crate) fn stop(&mut self) {
         self.site.is_stopping.store(true, Ordering::Relaxed);
         if let Some(thread) = self.thread.take() {
             thread.join().unwrap();
         }
     }
 
-    pub fn status(&self) -> StandbyStatus {
+    pub(crate) fn status(&self) -> StandbyStatus {
         self.site
             .record
             .lock()
@@ -171,7 +176,7 @@ impl Pair {
             .unwrap_or_default()
     }
 
-    pub fn await_trouble(&self, text: &str) -> StandbyProblem {
+    pub(crate) fn await_trouble(&self, text: &str) -> StandbyProblem {
         let mut found = None;
         until(|| {
             found = self.status().trouble.filter(|it| it.why.contains(text));
@@ -181,7 +186,7 @@ impl Pair {
     }
 
     /// The digest of each standby server.
-    pub fn digests(&self) -> Vec<String> {
+    pub(crate) fn digests(&self) -> Vec<String> {
         self.servers
             .iter()
             .map(|it| it.run("DEBUG DIGEST"))
@@ -189,7 +194,7 @@ impl Pair {
     }
 
     /// The digests that a current standby would have.
-    pub fn expected(&self) -> Vec<String> {
+    pub(crate) fn expected(&self) -> Vec<String> {
         self.site
             .settings
             .members
@@ -198,7 +203,7 @@ impl Pair {
             .collect()
     }
 
-    pub fn await_equal(&self) {
+    pub(crate) fn await_equal(&self) {
         let time = now();
         until(|| {
             let status = self.status();
@@ -207,7 +212,7 @@ impl Pair {
     }
 
     /// Asks for a promotion, and returns the final response.
-    pub fn request_stop(&self, is_forced: bool, time: Option<i64>) -> StopResponse {
+    pub(crate) fn request_stop(&self, is_forced: bool, time: Option<i64>) -> StopResponse {
         let mut stop = StopRequest::default();
         (stop.id, stop.is_forced) = (fastrand::u64(..), is_forced);
         stop.time = time
@@ -224,7 +229,7 @@ impl Pair {
     }
 
     /// The directory of the newest chain.
-    pub fn chain(&self) -> PathBuf {
+    pub(crate) fn chain(&self) -> PathBuf {
         std::fs::read_dir(self.recorder.chains())
             .unwrap()
             .map(|it| it.unwrap().path())
@@ -233,7 +238,7 @@ impl Pair {
     }
 
     /// Ends the chain by moving an empty slot, and waits for the next one.
-    pub fn start_new_chain(&self, slot: u16) {
+    pub(crate) fn start_new_chain(&self, slot: u16) {
         let (old, owner) = (self.chain(), self.nodes[1].run("CLUSTER MYID"));
         for node in self.nodes.iter().rev() {
             assert_eq!(
