@@ -67,21 +67,8 @@ async fn launch(
 ) -> Result<String> {
     let client = client(api, place)?;
     let (applied, mut pods) = futures::try_join!(place.applied(api), place.objects::<Pod>(api))?;
-    let minor = if action == Action::RecoverControllers {
-        5
-    } else {
-        3
-    };
-    let needed = (action != Action::Reconcile).then_some(("this action needs", minor));
-    check_release(&applied, needed)?;
-    if names.len() > 1 || accepts_loss {
-        check_release(
-            &applied,
-            Some(("several pods and --accept-data-loss need", 4)),
-        )?;
-    }
+    check_release(&applied)?;
     let release = applied.desired;
-    let takes_turns = release.has_hook_since(4);
     pods.retain(|pod| component_of(&pod.metadata).as_deref() != Some("hook"));
     let targets = names
         .iter()
@@ -114,20 +101,14 @@ async fn launch(
                 "only RabbitMQ has queue leaders to rebalance; use `switchover`",
             ));
         }
-        (Action::Reconcile, _) => {
-            arguments.extend(
-                release
-                    .has_hook_since(3)
-                    .then(|| format!("{FLAG}reconcile")),
-            );
-        }
+        (Action::Reconcile, _) => arguments.push(format!("{FLAG}reconcile")),
         (Action::Restart, _) => {
             restart::check(&client, place, &pods).await?;
             let is_target = |pod: &str| targets.is_empty() || targets.contains(pod);
             pods.retain(|pod| is_target(&pod.name_any()));
             restart::check_admission(api, place, &is_target).await?;
             restart::request(&client, &release, &pods).await?;
-            arguments = Vec::from_iter(takes_turns.then(|| format!("{FLAG}restart")));
+            arguments = vec![format!("{FLAG}restart")];
         }
         (Action::Switchover, _) => arguments.push(format!("{FLAG}switchover")),
         (Action::Rebalance, _) => arguments.push(format!("{FLAG}rebalance")),
@@ -236,7 +217,7 @@ pub fn start_task<'a>(
 ) -> BoxFuture<'a, Result<String>> {
     Box::pin(async move {
         let client = client(api, place)?;
-        check_release(&place.applied(api).await?, Some(("this command needs", 4)))?;
+        check_release(&place.applied(api).await?)?;
         // Escape `$` in the JSON, because Kubernetes expands `$(NAME)` and `$$` in container
         // arguments, and a queue's name can contain both.
         let request = request.to_string().replace('$', r"\u0024");
@@ -260,22 +241,16 @@ async fn create_job(client: &Client, place: &ReleaseRef, arguments: Vec<String>)
     })
 }
 
-/// Refuses a stopped release, and one whose hook is too old. `needed` is the start of the error
-/// message and the required minor version.
-fn check_release(applied: &HookInput, needed: Option<(&str, u32)>) -> Result<()> {
-    if applied.rendering.is_stopped() {
-        return Err(UserFacingError::conflict(
-            "the release is stopped; set `stopped` to false and deploy it first",
-        ));
-    }
-    match needed {
-        Some((what, minor)) if !applied.desired.has_hook_since(minor) => {
-            Err(UserFacingError::conflict(format!(
-                "{what} the chart and the hook image of version 0.{minor}.0 or later; upgrade the release first"
-            )))
-        }
-        _ => Ok(()),
-    }
+/// Refuses a stopped release, and one whose hook is too old.
+fn check_release(applied: &HookInput) -> Result<()> {
+    let refusal = if applied.rendering.is_stopped() {
+        "the release is stopped; set `stopped` to false and deploy it first"
+    } else if !applied.desired.is_supported() {
+        midships_model::input::UNSUPPORTED
+    } else {
+        return Ok(());
+    };
+    Err(UserFacingError::conflict(refusal))
 }
 
 /// Returns the `--claim` arguments that identify each pod's PVC by UID.
@@ -294,8 +269,7 @@ async fn claim_arguments(client: &Client, pods: &BTreeSet<String>) -> Result<Vec
 }
 
 /// Refuses an action while the pre-upgrade Job runs. The action's Job checks this too. This earlier
-/// check runs before any pod is annotated for a restart, and also protects releases with an older
-/// hook image.
+/// check runs before any pod is annotated for a restart.
 async fn require_no_upgrade(client: &Client, place: &ReleaseRef) -> Result<()> {
     let name = format!("{}-before", place.full_name);
     if client

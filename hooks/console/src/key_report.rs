@@ -64,10 +64,12 @@ pub(crate) async fn start(
     let (cluster, place) = (shared.cluster(), which.place());
     if !desired(&cluster.asked_by(&caller), &place)
         .await?
-        .has_hook_since(4)
+        .is_supported()
     {
-        let detail = "a key report needs the chart and the hook image of version 0.4.0 or later; upgrade the release first";
-        return Err(ProblemDetails::new(StatusCode::CONFLICT, detail));
+        return Err(ProblemDetails::new(
+            StatusCode::CONFLICT,
+            midships_model::input::UNSUPPORTED,
+        ));
     }
     let flags = vec![
         "--limit=50".to_owned(),

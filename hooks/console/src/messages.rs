@@ -221,7 +221,7 @@ pub(crate) async fn resend(
         .await
         .err()
         .map(|refusal| refusal.detail);
-    let job = midships_actions::start_task(&api, &place, &plan.request()).await?;
+    let job = midships_actions::start_task(&api, &place, &serde_json::json!(plan)).await?;
     Ok(Json(StartedResend {
         job,
         count: preview.count,

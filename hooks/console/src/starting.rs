@@ -457,15 +457,7 @@ impl<'a> OperationJobManager<'a> {
             spec.active_deadline_seconds = Some(seconds.into());
             let metadata = spec.template.metadata.get_or_insert_default();
             let annotations = metadata.annotations.get_or_insert_default();
-            let mut document = json!(desired);
-            // Omit `topics` if it is empty, because the release may run an older hook image that
-            // does not know this field.
-            if let (Some(values), []) =
-                (document["values"].as_object_mut(), &*desired.values.topics)
-            {
-                values.shift_remove("topics");
-            }
-            annotations.insert(ANNOTATION.to_owned(), document.to_string());
+            annotations.insert(ANNOTATION.to_owned(), json!(desired).to_string());
         }
         job
     }

@@ -504,7 +504,7 @@ fn context(plan: &ChartInputs<'_>, rules: &[Value]) -> Result<Value, Error> {
         "files": plan.entry.files().collect::<Vec<_>>(),
         "hasClients": plan.base.schema_at("networkPolicy.clients").is_some(),
         "ownImageGroups": plan.entry.own_image_groups(plan.base),
-        "portalImages": portal_images(plan),
+        "ownImages": own_images(plan),
         "desiredAnnotation": ANNOTATION,
         "publishedDefaults": published_defaults(plan),
     });
@@ -517,20 +517,18 @@ fn context(plan: &ChartInputs<'_>, rules: &[Value]) -> Result<Value, Error> {
     Ok(context)
 }
 
-/// For a portal's chart, returns each midships image that values can set, with its values group.
-fn portal_images(plan: &ChartInputs<'_>) -> Vec<Value> {
-    let groups = plan.portal.map(|_| plan.entry.own_image_groups(plan.base));
-    let settable = groups.into_iter().flatten().filter(|group| {
-        plan.described
-            .schema_at(&format!("{group}.image.tag"))
-            .is_some()
-    });
+/// Each midships image of the chart, with its values group and its default.
+fn own_images(plan: &ChartInputs<'_>) -> Vec<Value> {
     let image = |group| {
         let [repository, tag] =
             ["repository", "tag"].map(|key| plan.values[group]["image"][key].to_string());
         json!({ "group": group, "repository": repository, "tag": tag })
     };
-    settable.map(image).collect()
+    plan.entry
+        .own_image_groups(plan.base)
+        .into_iter()
+        .map(image)
+        .collect()
 }
 
 /// For each `storage.hostPath` field, the condition under which it applies, as pairs of a field
@@ -594,7 +592,6 @@ mod tests {
     fn the_same_input_gives_the_same_bytes() {
         assert_eq!(charts().unwrap(), charts().unwrap());
     }
-
 
     #[test]
     fn the_console_image_does_not_replace_the_rocketmq_dashboard() {

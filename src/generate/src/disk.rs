@@ -77,7 +77,6 @@ impl fmt::Display for FileDifference {
     }
 }
 
-
 /// Writes `charts/NAME` and `schemas/NAME.*` below a root, and removes stale generated files. Returns what differed.
 ///
 /// # Errors
@@ -91,7 +90,6 @@ pub fn write_files(
     plan.apply()?;
     Ok(plan.differences())
 }
-
 
 /// The changes that bring an output directory up to date. All paths are relative to that directory.
 #[derive(Debug)]
@@ -115,7 +113,6 @@ pub struct OutputPlan {
 }
 
 impl OutputPlan {
-
     /// Plans the output of one built-in chart, or of all, optionally with a portal's form.
     ///
     /// # Errors
@@ -320,7 +317,6 @@ impl OutputPlan {
         }
         Ok(inventory)
     }
-
 }
 
 fn recorded(tree: &OutputDirectory, owner: &str) -> Result<Option<GeneratedFileList>, DiskError> {

@@ -33,7 +33,6 @@ pub enum LintError {
     },
 }
 
-
 /// Returns the mismatches between a chart's templates and the fields in `description`.
 ///
 /// # Errors

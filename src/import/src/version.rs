@@ -1,20 +1,9 @@
 //! Version numbers in image tags and chart references, and the server series of each Bitnami chart version.
 
+pub(crate) use midships_model::version::numbers;
+
 /// A major and minor version.
 pub(crate) type Series = (u32, u32);
-
-/// The leading numbers of a version, tag or range such as `v7.0.15-alpine` or `~18.x`.
-pub(crate) fn numbers(text: &str) -> Vec<u32> {
-    let text = text.trim_start_matches(['v', '^', '~', '=', ' ']);
-    let version = text
-        .split(['-', '_', '+', '@', ' '])
-        .next()
-        .unwrap_or_default();
-    version
-        .split('.')
-        .map_while(|part| part.parse().ok())
-        .collect()
-}
 
 /// Splits an image reference into its repository and tag.
 pub(crate) fn split_image(image: &str) -> (&str, &str) {

@@ -15,9 +15,16 @@ pub use self::rendering::{
     ConnectionSecretContent, INIT_PASSWORD, LegacyDifferences, ManifestJson, RenderTimeInput,
 };
 use crate::desired::{DesiredRelease, FORMAT};
+use crate::version::numbers;
 
 /// The ConfigMap key of the desired state. Every chart version writes it.
 pub const DESIRED: &str = "desired.json";
+
+/// The oldest version whose hook takes the arguments that this version gives its Jobs.
+const OLDEST_SUPPORTED: [u32; 3] = [0, 7, 0];
+
+/// Why a release that is not [supported](DesiredRelease::is_supported) is not changed.
+pub const UNSUPPORTED: &str = "this command needs the chart and the hook image of version 0.7.0 or later; upgrade the release first";
 
 /// Returns the text under a key of a ConfigMap.
 pub type Keys<'a> = &'a dyn Fn(&str) -> Option<String>;
@@ -104,14 +111,13 @@ impl HookInput {
 }
 
 impl DesiredRelease<Value> {
-    /// Whether the chart and the hook image are both at version 0.`minor` or later. A tag that is not a version counts as current.
+    /// Whether this program can start Jobs in the release, and knows what they record. A tag that is not a version counts as current.
     #[must_use]
-    pub fn has_hook_since(&self, minor: u32) -> bool {
-        let is_old = |version: &str| {
-            let version = version.trim_start_matches('v');
-            (1..minor).any(|old| version.starts_with(&format!("0.{old}.")))
-        };
-        !is_old(&self.chart_version) && !is_old(self.view().hook().image().tag())
+    pub fn is_supported(&self) -> bool {
+        let versions = [&self.chart_version, self.view().hook().image().tag()].map(numbers);
+        versions
+            .iter()
+            .all(|it| it.len() < 3 || it[..] >= OLDEST_SUPPORTED[..])
     }
 }
 

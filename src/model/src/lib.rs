@@ -82,5 +82,6 @@ pub mod rocketmq;
 pub mod rocketmq_topic_transfer;
 pub mod rules;
 pub mod tls_change;
+pub mod version;
 pub mod view;
 pub mod zones;

@@ -48,9 +48,6 @@ const STALE_PROPERTIES: [&str; 13] = [
     "INNER_MULTI_DISPATCH",
 ];
 const STALE_PROPERTY_PREFIXES: [&str; 2] = ["TIMER_", "__CRC32#"];
-/// The JSON key that wraps a plan with a consumer type. A Job of version 0.4.0 would ignore the
-/// type, so the wrapper makes it fail to parse the plan instead.
-const WITH_CONSUMER_TYPE: &str = "withConsumerType";
 
 /// A planned resend of a consumer group's dead letters. It is passed to the Job as its input.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -252,24 +249,6 @@ impl Resend {
             }
         }
         Ok(())
-    }
-
-    /// Serializes the plan as the Job's `--request` argument.
-    #[must_use]
-    pub fn request(&self) -> Value {
-        match self.consumer_type {
-            Some(_) => json!({WITH_CONSUMER_TYPE: self}),
-            None => json!(self),
-        }
-    }
-
-    /// Reads the result of [`Self::request`].
-    ///
-    /// # Errors
-    /// When the text is not such a request.
-    pub fn from_request(text: &str) -> serde_json::Result<Self> {
-        let request: Value = serde_json::from_str(text)?;
-        Self::deserialize(request.get(WITH_CONSUMER_TYPE).unwrap_or(&request))
     }
 
     /// Excludes the dead letters that arrived after an earlier preview. `end_of` returns the end

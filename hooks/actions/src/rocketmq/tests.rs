@@ -657,7 +657,7 @@ fn a_resend_goes_to_the_retry_topic_of_its_preview() {
         assert_eq!(shown.replace("TOPIC", "orders"), expected, "{case}");
         assert!(preview.text.contains(shown), "{case}");
 
-        let request = plan.request().to_string();
+        let request = serde_json::to_string(&plan).unwrap();
         // This is how a 0.4.0 Job reads it.
         let is_readable = serde_json::from_str::<Resend>(&request).is_ok();
         assert_eq!(
@@ -667,7 +667,7 @@ fn a_resend_goes_to_the_retry_topic_of_its_preview() {
         );
         broker.client.set(None);
         broker
-            .run(&Resend::from_request(&request).unwrap())
+            .run(&serde_json::from_str(&request).unwrap())
             .unwrap();
         assert_eq!(broker.read(expected).len(), 3, "{case}");
         let start = broker.offsets.borrow().offset("billing", POP_RETRY, 0);

@@ -75,7 +75,6 @@ impl Validity {
     }
 }
 
-
 fn time(field: AnyRef<'_>) -> Option<Timestamp> {
     let since_epoch = match field.tag() {
         Tag::UtcTime => UtcTime::try_from(field).ok()?.to_unix_duration(),

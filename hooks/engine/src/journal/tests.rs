@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::description::instant;
 use super::document::{ENTRIES, HISTORY, PLAN, SEAL};
-use super::text::{seal_of, text_of};
 use super::limits::{FINISHED_KEPT, HANDOVERS_KEPT, worst_case};
+use super::text::{seal_of, text_of};
 use super::transition::fold;
 use super::*;
 use crate::step::{Direction, Limits, Problem, Progress};

@@ -208,11 +208,5 @@ async fn in_job(
             .await?
     };
     let job = job.ok_or_else(|| refuse(format!("CronJob {cron_job} does not exist"), remedy))?;
-    let exit = job_log::follow(&client, &job).await?;
-    if exit == Exit::Usage && verb == "keys" {
-        log::complain(
-            "this command needs the hook image of version 0.4.0 or later; upgrade the release, or use --store",
-        );
-    }
-    Ok(exit)
+    job_log::follow(&client, &job).await
 }

@@ -140,12 +140,7 @@ impl InstalledRelease {
             full_name,
             ..
         } = &rollout.desired;
-        let mut live = ReleaseObjectSnapshot::default();
-        if rollout.rendering.has_guards {
-            live = assume_relabeled(&rollout, read_settled(env, &rollout)?);
-        } else if phase == Phase::Before {
-            live.sets = env.list::<StatefulSet>(&format!("{CLUSTER_LABEL}={full_name}"))?;
-        }
+        let live = assume_relabeled(&rollout, read_settled(env, &rollout)?);
         // Only the live objects show that Flux manages the release.
         let is_flux = live
             .sets
@@ -188,11 +183,9 @@ impl InstalledRelease {
     /// Adjusts the desired state for the pre-upgrade operations. They must not mistake a new chart
     /// version for new values, or see volume claim templates that a separate stage replaces.
     pub(crate) fn hide_chart_update(&self, file: &mut DesiredFile) {
-        if self.rollout.rendering.has_guards {
-            file.desired
-                .templates
-                .clone_from(self.rollout.expected_templates());
-        }
+        file.desired
+            .templates
+            .clone_from(self.rollout.expected_templates());
         for pointer in self
             .live
             .sets

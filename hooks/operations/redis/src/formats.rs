@@ -74,14 +74,12 @@ impl fmt::Display for ProductMinorVersion {
     }
 }
 
-/// The version in a text such as `7.4.1-alpine`. Private tags such as `1.3` or `2026.1` name none.
+/// The major and minor version of a text such as `7.4.1-alpine`. Private tags such as `1.3` or `2026.1` have none.
 fn number(text: &str) -> Option<(u32, u32)> {
-    let (major, rest) = text.trim_start_matches('v').split_once('.')?;
-    let minor = rest.split(|letter: char| !letter.is_ascii_digit()).next()?;
-    Some((
-        major.parse().ok().filter(|major| (4..20).contains(major))?,
-        minor.parse().ok()?,
-    ))
+    match midships_model::version::numbers(text)[..] {
+        [major @ 4..20, minor, ..] => Some((major, minor)),
+        _ => None,
+    }
 }
 
 #[cfg(test)]

@@ -52,8 +52,7 @@ pub struct ScanProgress {
     pub of: u64,
 }
 
-impl ScanProgress {
-}
+impl ScanProgress {}
 
 /// A callback that receives the progress of a scan.
 pub type ProgressCallback<'a> = &'a dyn Fn(ScanProgress);

@@ -45,7 +45,6 @@ impl GeneratedFileList {
         Some(inventory)
     }
 
-
     /// Serializes the list of generated files for storage on disk.
     pub(super) fn to_bytes(&self) -> Vec<u8> {
         format!("{:#}\n", serde_json::json!(self)).into_bytes()
@@ -58,8 +57,6 @@ impl GeneratedFileList {
             .is_some_and(|recorded| *recorded == digest(content))
     }
 }
-
-
 
 /// The chart that `charts/NAME/…` or `schemas/NAME.KIND.json` belongs to, or [`SHARED`] for `schemas/NAME.json`.
 pub(super) fn owner_of(path: &str) -> Option<&str> {

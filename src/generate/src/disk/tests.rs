@@ -160,7 +160,6 @@ fn an_inventory_cannot_claim_files_outside_its_chart() {
     assert!(output.has("notes", "mine"));
 }
 
-
 fn check(root: &Path, chart: Option<&str>) -> Result<Vec<FileDifference>, DiskError> {
     Ok(OutputPlan::for_portal(root, chart, None)?.differences())
 }

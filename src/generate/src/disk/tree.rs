@@ -21,7 +21,6 @@ impl OutputDirectory {
         }
     }
 
-
     pub(super) fn is_symlink(&self, path: &str) -> bool {
         self.0.join(path).is_symlink()
     }

@@ -72,9 +72,6 @@ pub(crate) struct NormalizationSchema {
     /// default.
     #[serde(skip_serializing_if = "Option::is_none")]
     cleared: Option<Value>,
-    /// Whether older charts lack the field, so that `--reuse-values` can leave it out.
-    #[serde(skip_serializing_if = "Not::not")]
-    optional: bool,
     #[serde(flatten)]
     versions: VersionSpellings,
     /// The schema of a map's keys. Helm checks a key even if its value is null.
@@ -89,8 +86,7 @@ impl NormalizationSchema {
         let properties = schema["properties"].as_object().into_iter().flatten();
         let fields = properties.map(|(name, property)| {
             let mut field = Self::of(property);
-            field.optional = !is_required(schema, name);
-            field.cleared = field.cleared.filter(|_| !field.optional);
+            field.cleared = field.cleared.filter(|_| is_required(schema, name));
             (name.clone(), field)
         });
         let each = [&schema["items"], &schema["additionalProperties"]];
@@ -106,7 +102,6 @@ impl NormalizationSchema {
             each: each.map(|inner| Box::new(Self::of(inner))),
             default: schema.get("default").cloned(),
             cleared: cleared.filter(|cleared| *cleared != schema["default"]),
-            optional: false,
             versions: VersionSpellings::of(schema),
             keys: schema.get("propertyNames").cloned(),
         };

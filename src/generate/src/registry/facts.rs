@@ -66,9 +66,6 @@ pub(crate) struct ServerChartFacts {
     /// The Helm expressions of which any one, if true, means that the release has Deployments.
     /// Empty if the post-upgrade Job waits for no Deployment.
     pub has_deployments_if: &'static str,
-    /// The versions of the hook image, from 0.3 on, that cannot run this chart's continuous backup
-    /// (the recorder), as a list of quoted strings.
-    pub hooks_without_recorder: &'static str,
     /// Whether the data can have several copies, so that Cluster Autoscaler may evict a pod by default.
     pub is_replicated: bool,
     /// Whether a Job can generate the release's Secrets.

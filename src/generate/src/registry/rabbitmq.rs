@@ -29,7 +29,6 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         is_volatile_if: r#"(eq $.Values.persistence.storage.mode "EmptyDir")"#,
         keeps_legacy_pods_if: "",
         has_deployments_if: "",
-        hooks_without_recorder: "",
         is_replicated: true,
         generates_secrets: true,
         always_generates_secrets: true,

@@ -84,7 +84,6 @@ pub(super) const STANDALONE: ServerChartFacts = ServerChartFacts {
     is_volatile_if: r#"(eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None")"#,
     keeps_legacy_pods_if: r#"(or (eq .Values.persistence.storage.mode "EmptyDir") (eq .Values.persistence.mode "None"))"#,
     has_deployments_if: r#"$.Values.haproxy.enabled (include "redis.hasAgent" $)"#,
-    hooks_without_recorder: "",
     is_replicated: false,
     generates_secrets: true,
     always_generates_secrets: false,

@@ -24,7 +24,6 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         is_volatile_if: r#"(eq $.Values.brokers.storage.mode "EmptyDir")"#,
         keeps_legacy_pods_if: r#"(eq .Values.brokers.storage.mode "EmptyDir") .Values.brokers.enabled"#,
         has_deployments_if: "$.Values.proxy.enabled $.Values.console.enabled",
-        hooks_without_recorder: r#""0.3" "0.4""#,
         is_replicated: true,
         generates_secrets: false,
         always_generates_secrets: false,

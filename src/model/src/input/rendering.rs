@@ -20,10 +20,6 @@ pub const INIT_PASSWORD: &str = "init-password";
     reason = "the chart sets them independently"
 )]
 pub struct RenderTimeInput {
-    /// Whether the chart grants the RBAC rules for the hook's safety checks on Kubernetes objects.
-    /// False for charts of version 0.1.
-    #[serde(skip)]
-    pub has_guards: bool,
     /// `manifest.json` as it is stored.
     #[serde(skip)]
     pub manifest: ManifestJson,
@@ -128,7 +124,6 @@ impl RenderTimeInput {
     fn read_keys(key: &dyn Fn(&str) -> Option<String>) -> serde_json::Result<Self> {
         let text = key("rendering.json");
         let mut rendering: Self = serde_json::from_str(text.as_deref().unwrap_or("{}"))?;
-        rendering.has_guards = text.is_some();
         rendering.manifest = serde_json::from_str(key("manifest.json").as_deref().unwrap_or("{}"))?;
         rendering.values = ManifestValues::read(&rendering.manifest.values)?;
         // Charts before 0.3.0 store these fields under separate ConfigMap keys instead of in `rendering.json`.
@@ -174,7 +169,7 @@ impl RenderTimeInput {
     /// pod. With `checkReplacements: false`, its Roles do not allow that.
     #[must_use]
     pub fn checks_admission(&self) -> bool {
-        self.has_guards && self.manifest.values.get("checkReplacements") != Some(&false.into())
+        self.manifest.values.get("checkReplacements") != Some(&false.into())
     }
 
     /// Whether self-healing performs pending restarts.

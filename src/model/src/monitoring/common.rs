@@ -143,7 +143,7 @@ pub(super) const ALERTS: &[Alert] = &[
         name: "HooksSkipped",
         severity: Warning,
         duration: "5m",
-        requires: "guards",
+        requires: "",
         trigger: When(
             r#"max(kube_configmap_metadata_resource_version{@scope@,configmap="@fullName@-after"})
             > max(kube_configmap_metadata_resource_version{@scope@,configmap="@fullName@-synced"})

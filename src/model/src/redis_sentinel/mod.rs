@@ -184,7 +184,6 @@ mod tests {
         assert_eq!(values.estimate_seconds(), 600 + 5 * (92 + 300) + 5 * 60);
     }
 
-
     #[test]
     fn what_bounds_losses_is_told_to_a_running_server() {
         let settings = Values::default().online_settings();

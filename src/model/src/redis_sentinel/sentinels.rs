@@ -135,6 +135,4 @@ impl Default for Sentinels {
     }
 }
 
-impl Sentinels {
-
-}
+impl Sentinels {}

@@ -68,11 +68,7 @@ pub(super) fn assess(old: &Values, new: &Values, assessment: &mut UpgradeAssessm
 
 /// The version that a tag such as `5.4.0-jdk17` starts with.
 fn version(tag: &str) -> Option<[u32; 3]> {
-    let numbers = tag
-        .split(|one: char| !one.is_ascii_digit() && one != '.')
-        .next()?;
-    let numbers: Option<Vec<u32>> = numbers.split('.').map(|part| part.parse().ok()).collect();
-    numbers?.try_into().ok()
+    crate::version::numbers(tag).try_into().ok()
 }
 
 fn assess_image(path: &str, old: &str, new: &str, assessment: &mut UpgradeAssessment) {

@@ -27,7 +27,6 @@ pub(crate) const ONLINE: [(&str, &str); 20] = [
     ("transactionTimeOut", "6000"),
 ];
 
-
 /// The names of the broker properties that can change without a restart, joined by spaces for the
 /// templates.
 #[must_use]

@@ -122,9 +122,6 @@ pub(crate) fn above_limits(section: &str, resources: &Resources) -> Vec<Violatio
     violations
 }
 
-
-
-
 /// Requires a release name that is valid as the prefix of Service names.
 #[must_use]
 pub(crate) const fn release_name_makes_services<V>(examples: &'static [RuleTestCase]) -> Rule<V> {
@@ -135,7 +132,3 @@ pub(crate) const fn release_name_makes_services<V>(examples: &'static [RuleTestC
         })
     }
 }
-
-
-
-

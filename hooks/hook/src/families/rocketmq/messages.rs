@@ -100,7 +100,7 @@ pub(crate) async fn resend(
     let start = async {
         let (person, place) = release
             .ok_or_else(|| UserFacingError::conflict("a resend runs as a Job; name the release"))?;
-        let request = plan.clone()?.request();
+        let request = serde_json::json!(plan.clone()?);
         Ok(WriteResult::Job(
             midships_actions::start_task(person, place, &request).await?,
         ))
@@ -181,7 +181,7 @@ fn same_servers(common: &CommonOptions, release: TargetRelease<'_>) -> String {
 
 /// Runs a resend under the release's lease.
 pub(crate) fn resend_in_job(source: &JobInput, request: &str) -> Result<(), Failure> {
-    let resend = Resend::from_request(request).map_err(mismatch)?;
+    let resend: Resend = serde_json::from_str(request).map_err(mismatch)?;
     let settings = ReleaseSettings::read(&source.desired)?;
     let file = settings.file.typed::<Values>()?;
     let names = ReleaseObjectNames {

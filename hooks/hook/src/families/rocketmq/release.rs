@@ -384,12 +384,8 @@ fn stop_transfer((namespace, full_name): (&str, &str)) -> Result<(), Failure> {
         return Ok(());
     }
     with_client(namespace, async |client| {
-        match client.delete_job(&format!("{full_name}-transfer")).await {
-            // Ignore a 403, because the Role of an older chart does not allow this deletion. This
-            // Job then waits for the transfer to release the lease.
-            Ok(_) | Err(midships_client_kubernetes::Error::Refused { code: 403, .. }) => Ok(()),
-            Err(error) => Err(error.into()),
-        }
+        client.delete_job(&format!("{full_name}-transfer")).await?;
+        Ok(())
     })
 }
 

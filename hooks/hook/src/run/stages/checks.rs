@@ -22,7 +22,7 @@ pub(crate) fn rendering(
     let InstalledRelease { rollout, live, .. } = installation;
     // Under Argo CD, check whether the release was renamed or switched to another chart, because
     // the first such sync would start empty servers.
-    if env.is_offline() && rollout.rendering.has_guards && rollout.applied.is_some() {
+    if env.is_offline() && rollout.applied.is_some() {
         let job = env.get(&rollout.object("before"))?.unwrap_or_default();
         let others = env.list(&rename::selector(rollout))?;
         if let Some(warning) = rename::check(rollout, live, &job, &others)? {

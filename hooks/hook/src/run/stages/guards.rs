@@ -31,7 +31,7 @@ pub(crate) fn run(
         GuardStage::Resize => it.live.outdated().next().is_some(),
         _ => true,
     };
-    if !applies || !rollout.rendering.has_guards {
+    if !applies {
         return Ok(());
     }
     let identity = env.identity();

@@ -68,9 +68,7 @@ fn connect_within(
 /// Runs the operations of the run's phase.
 pub(crate) fn operate(run: &JobRun<'_, impl Environment>) -> Result<(), Failure> {
     connect(run, run.phase, scope(run))?.run(&run.execution())?;
-    let Some(InstalledRelease { rollout, .. }) =
-        run.when(|it| run.phase == Phase::After && it.rollout.rendering.has_guards)
-    else {
+    let Some(InstalledRelease { rollout, .. }) = run.when(|_| run.phase == Phase::After) else {
         return Ok(());
     };
     // Read the memory limits again, because pods that started during the operations may need other

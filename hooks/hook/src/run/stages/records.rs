@@ -35,9 +35,6 @@ pub(crate) fn refusal(run: &JobRun<'_, impl Environment>) {
 /// its `resourceVersion` with that of the applied values.
 pub(crate) fn success(env: &impl Environment, it: &InstalledRelease) -> Result<(), Error> {
     let rollout = &it.rollout;
-    if !rollout.rendering.has_guards {
-        return Ok(());
-    }
     let live = if undrained(rollout, &it.live).is_empty() {
         ReleaseObjectSnapshot::default()
     } else {

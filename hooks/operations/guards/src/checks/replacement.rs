@@ -242,7 +242,6 @@ mod tests {
     #[test]
     fn the_real_pod_is_checked_after_the_apply() {
         let mut rollout = example(1, &Value::Null);
-        rollout.rendering.has_guards = true;
         rollout.rendering.chart_pods = parse(json!({"server": server("origin:1")}));
         let with = |field: &str, value: Value| {
             let mut pod = server("mirror:1");

@@ -6,6 +6,7 @@
 
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Problem, Verdict};
+use midships_model::version::numbers;
 use midships_operations_workloads::verdict::{act, remembering};
 
 use super::vocabulary::{Assessment, Command, CopyObservationReader, MissingInput, available};
@@ -52,13 +53,7 @@ pub(super) fn other_version(
 ) -> Result<Option<Problem>, MissingInput> {
     for broker in group {
         let volume = facts.volume(broker)?;
-        let series = |version: &str| {
-            version
-                .split('.')
-                .take(2)
-                .map(str::to_owned)
-                .collect::<Vec<_>>()
-        };
+        let series = |version| numbers(version).first_chunk::<2>().copied();
         let is_known =
             !volume.version.is_empty() && tag.starts_with(|it: char| it.is_ascii_digit());
         if volume.has_fixed_role && is_known && series(tag) != series(&volume.version) {

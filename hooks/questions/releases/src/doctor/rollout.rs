@@ -131,9 +131,9 @@ pub(super) fn is_settled(seen: &ReleaseSnapshot, found: &Diagnosis) -> bool {
     !found.has(FindingKind::OperationRunning) && !is_restoring && is_reconciled(seen) != Some(false)
 }
 
-/// Whether a post-upgrade Job has succeeded with the applied values. Hooks before 0.3.0 do not record that.
+/// Whether a post-upgrade Job has succeeded with the applied values.
 fn is_reconciled(seen: &ReleaseSnapshot) -> Option<bool> {
-    if families::of_chart(&seen.desired.chart).is_none() || !seen.desired.has_hook_since(3) {
+    if families::of_chart(&seen.desired.chart).is_none() || !seen.desired.is_supported() {
         return None;
     }
     match seen.lease(degradation::RECONCILED) {

@@ -65,7 +65,7 @@ fn awaits_first_start(seen: &ReleaseSnapshot) -> bool {
         .iter()
         .map(|pod| pod.status.as_ref()?.phase.as_deref());
     seen.lease(degradation::RECONCILED).is_none()
-        && seen.desired.has_hook_since(3)
+        && seen.desired.is_supported()
         && phases.all(|phase| phase == Some("Pending"))
 }
 

@@ -1,6 +1,6 @@
 {{/* The StatefulSet of the nodes, with its ServiceAccount and PodDisruptionBudget. */}}
 <% from "shared/guards" import protected %>
-<% from "shared/macros" import affinity, claims, container_security, metadata, pod_start, tls_keys %>
+<% from "shared/macros" import affinity, claims, container_security, metadata, pod_start %>
 <% from "shared/pods" import disruption_budget, env_from, init_containers, probe_timing, server_accounts, sidecars %>
 <% macro node_name() %>
             - name: MIDSHIPS_POD_NAME
@@ -174,10 +174,7 @@
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-<# The whole Secret is mounted because ca.crt is optional. An older hook would restart the pods for that difference. #>
-            {{- if $.midships.hasOldValues }}
-<< tls_keys(12) >>
-            {{- end }}
+<# The whole Secret is mounted because ca.crt is optional. #>
         {{- end }}
 <# Optional, because uninstalling the source can delete it. #>
         {{- with .Values.migration.tlsSecretName }}

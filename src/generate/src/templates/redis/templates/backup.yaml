@@ -8,8 +8,6 @@
 {{- /* A serverJob whose server runs in a sidecar. That executes what the storage holds, so it gets no token and no Secret. */}}
 {{- define "<< chart >>.sandboxedJob" -}}
 {{- $job := include "<< chart >>.serverJob" . | fromYaml }}
-{{- /* The hook of version 0.3 cannot use a sidecar. */}}
-{{- if ne .root.midships.hookVersion "0.3" }}
 {{- $pod := set $job.template.spec "automountServiceAccountToken" false }}
 {{- $hook := first $pod.containers }}
 {{- $shared := dict "name" "backup-sandbox" "mountPath" "/backup/sandbox" }}
@@ -27,7 +25,6 @@
 {{- $_ := set $pod "volumes" (concat $pod.volumes (list (dict "name" $shared.name "emptyDir" (dict)) (dict "name" "backup-token" "projected" (dict "sources" $token)))) }}
 {{- $mount := dict "name" "backup-token" "mountPath" "/var/run/secrets/kubernetes.io/serviceaccount" "readOnly" true }}
 {{- $_ := set $hook "volumeMounts" (concat $hook.volumeMounts (list (merge (dict "readOnly" true) $shared) $mount)) }}
-{{- end }}
 {{- toYaml $job }}
 {{- end }}
 << backup_objects() >>
@@ -36,7 +33,7 @@
 {{- $_ := set $drill.template.spec "automountServiceAccountToken" false }}
 << cron_job("drill", "Restores the newest backup into a temporary server", "$backup.drill.schedule", "toYaml $drill") >>
 {{- end }}
-{{- if and $backup.enabled (not .midships.hasOlderHook) }}
+{{- if $backup.enabled }}
 {{- $replay := dict "root" $ "command" "restore" "flags" (list "--on-request") "account" (print $name "-replay") "desired" $create.desired "location" $create.location "identity" $create.identity "minutes" $restore.timeoutMinutes }}
 << account("{{ $name }}-replay", "{{ $name }}", true, backs_up_first=true) >>
 << cron_job("replay", "Template for midships-hook backup restore; never scheduled", '""', 'include "' ~ chart ~ '.sandboxedJob" $replay') >>

@@ -1,7 +1,6 @@
-{{/* The pod of `helm test`. The hook image of version 0.1 does not have its command. */}}
+{{/* The pod of `helm test`. */}}
 <% from "shared/hooks" import log_policy %>
 <% from "shared/macros" import hook_pod %>
-{{- if not .midships.hasFirstTag }}
 apiVersion: v1
 kind: Pod
 metadata:
@@ -24,4 +23,3 @@ metadata:
 spec:
   activeDeadlineSeconds: 600
 << hook_pod(2, "after", "redis-check, --desired, /etc/midships/desired.json", '{{ include "' ~ chart ~ '.fullName" . }}', "false") >>
-{{- end }}

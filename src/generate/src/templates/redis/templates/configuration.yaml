@@ -143,9 +143,7 @@ kind: ConfigMap
 data:
   redis.conf: |
     {{- include "<< chart >>.configuration" (merge (dict "online" true) $) | trim | nindent 4 }}
-  {{- /* `--reuse-values` can keep a hook image that cannot admit clients. Values of that age lack the checksum field. */}}
-  {{- $hookAdmits := dig "restore" "source" "s3" "checksum" "" .midships.hookValues }}
-  {{- if and .Values.restore.enabled $hookAdmits (include "<< chart >>.implied" . | fromYaml).hasUsers (ne (include "<< chart >>.siteRole" .) "Standby") }}
+  {{- if and .Values.restore.enabled (include "<< chart >>.implied" . | fromYaml).hasUsers (ne (include "<< chart >>.siteRole" .) "Standby") }}
   await-restore: "true"
   {{- end }}
 <% if not isCluster %>

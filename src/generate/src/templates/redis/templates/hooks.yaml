@@ -140,9 +140,6 @@ rules:
 << pruning_rules(phase, sets(), "servers", "configuration") >>
 <# The pre-upgrade Job also lifts the protection when the value is turned off. #>
   {{- if << "$.Values.shards.announceHostnames" if phase == "after" else "true" >> }}
-  {{- if and $.Values.shards.announceHostnames (or $.midships.hasOlderHook (has $.midships.hookVersion (list "0.3" "0.4" "0.5" "0.6"))) }}
-  {{- fail "shards.announceHostnames: the hook image is too old for it. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
-  {{- end }}
   # Clients reach an undrained shard only through the Services whose names its servers announce.
   - apiGroups: [""]
     resources: [services]

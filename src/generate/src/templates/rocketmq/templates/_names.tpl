@@ -132,10 +132,7 @@
 {{- define "rocketmq.brokerNameServerList" -}}
 {{- include "rocketmq.nameServerList" . }}
 {{- if eq .Values.nameServers.source "Own" }}
-{{- range .Values.nameServers.extraAddresses }}
-{{- if $.midships.hasOlderHook }}
-{{- fail "nameServers.extraAddresses: the hook image is too old for this field. Upgrade with --reset-then-reuse-values, and remove hook.image.tag if you set it." }}
-{{- end }};{{ . }}
+{{- range .Values.nameServers.extraAddresses }};{{ . }}
 {{- end }}
 {{- end }}
 {{- end }}

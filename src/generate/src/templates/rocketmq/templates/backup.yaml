@@ -34,7 +34,7 @@
 <%- endset %>
 << server_job("brokers", 'include "rocketmq.image" (dict "root" . "image" .Values.brokers.image)', broker) >>
 << backup_objects() >>
-{{- if and $backup.enabled $.Values.brokers.enabled (not .midships.hasOlderHook) (not (has .midships.hookVersion (list "0.3" "0.4"))) }}
+{{- if and $backup.enabled $.Values.brokers.enabled }}
 {{- $replay := dict "root" $ "command" "restore" "flags" (list "--on-request") "account" (print $name "-replay") "desired" $create.desired "location" $create.location "identity" $create.identity "minutes" $restore.timeoutMinutes }}
 << account("{{ $name }}-replay", "{{ $name }}", true, rules=stores) >>
 << cron_job("replay", "Template for midships-hook backup restore; never scheduled", '""', 'include "rocketmq.storeJob" $replay') >>

@@ -42,13 +42,6 @@
 <%- endmacro %>
 {{/* The << "pre-upgrade" if phase == "before" else "post-upgrade" >> Job, with exactly the permissions that it needs. */}}
 {{- $name := include "rocketmq.fullName" . }}
-<% if phase == "before" %>
-{{- if and .Values.brokers.enabled (or .midships.hasOlderHook (has .midships.hookVersion (list "0.3" "0.4" "0.5"))) }}
-{{- if or .Values.accessControl.users (and .Values.controllers.enabled (not (include "rocketmq.numbersBrokers" .))) }}
-{{- fail "hook.image.tag: the hook image is too old for brokers.naming and accessControl.users. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
-{{- end }}
-{{- end }}
-<% endif %>
 << no_pods() >>
 {{- if eq .Values.nameServers.source "Own" }}
 << add_pod("nameServer") >>

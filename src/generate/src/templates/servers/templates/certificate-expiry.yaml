@@ -2,7 +2,7 @@
 <% from "shared/macros" import container_security, exporter_policy, hook_pod_start, metadata, metrics, scraped, tls_keys %>
 {{- define "<< chart >>.watchesCertificate" -}}
 {{- $disabled := regexFindAll "CertificateExpir" (join " " .Values.alerts.disabled) -1 }}
-{{- if and .Values.alerts.enabled .Values.tls.secretName (lt (len $disabled) 2) (not .midships.hasOlderHook) }}true{{ end }}
+{{- if and .Values.alerts.enabled .Values.tls.secretName (lt (len $disabled) 2) }}true{{ end }}
 {{- end }}
 {{- if include "<< chart >>.watchesCertificate" . }}
 {{- $name := print (include "<< chart >>.fullName" .) "-expiry" }}
