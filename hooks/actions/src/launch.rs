@@ -116,7 +116,7 @@ async fn launch(
             arguments.extend(claim_arguments(&client, &targets).await?);
             arguments.push(format!("{FLAG}rebuild"));
             let probe = format!("{}-probe", place.full_name);
-            let probe = applied.rendering.checks_admission().then_some(probe);
+            let probe = applied.desired.checks_admission().then_some(probe);
             rules = Some(rebuild_rules(&targets, probe));
         }
         (Action::RecoverControllers, None) => {
@@ -243,7 +243,7 @@ async fn create_job(client: &Client, place: &ReleaseRef, arguments: Vec<String>)
 
 /// Refuses a stopped release, and one whose hook is too old.
 fn check_release(applied: &HookInput) -> Result<()> {
-    let refusal = if applied.rendering.is_stopped() {
+    let refusal = if applied.desired.is_stopped() {
         "the release is stopped; set `stopped` to false and deploy it first"
     } else if !applied.desired.is_supported() {
         midships_model::input::UNSUPPORTED

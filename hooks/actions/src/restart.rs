@@ -72,7 +72,7 @@ async fn denial(
     place: &ReleaseRef,
     named: &(dyn Fn(&str) -> bool + Sync),
 ) -> Result<Option<Problem>> {
-    let is_on = place.applied(api).await?.rendering.checks_admission();
+    let is_on = place.applied(api).await?.desired.checks_admission();
     let Some(client) = api.client(&place.namespace).filter(|_| is_on) else {
         return Ok(None);
     };

@@ -375,7 +375,7 @@ pub(crate) fn make(plan: &ChartInputs<'_>) -> Result<Chart, Error> {
         "values.schema.json".to_owned(),
         schema::file(&values_schema).context(JsonSnafu)?,
     );
-    let mut fields = normalize::chart_file(plan.described, plan.base);
+    let mut fields = normalize::chart_file(plan.described);
     fields["includes"] = json!(namespace.rewrite(name));
     files.insert(
         "fields.json".to_owned(),
@@ -495,7 +495,7 @@ fn context(plan: &ChartInputs<'_>, rules: &[Value]) -> Result<Value, Error> {
         "objectTemplates": object_templates(plan.entry),
         "rules": rules,
         "alwaysRequired": always_required.collect::<Vec<_>>(),
-        "hasAdvisories": !plan.entry.model.advisories().is_empty(),
+        "hasAdvisories": !plan.entry.model.advisories.is_empty(),
         "hostPathConditions": host_path_conditions(plan.base),
         "hasServers": server_facts.is_some(),
         "serverFacts": server_facts,
@@ -508,8 +508,7 @@ fn context(plan: &ChartInputs<'_>, rules: &[Value]) -> Result<Value, Error> {
         "desiredAnnotation": ANNOTATION,
         "publishedDefaults": published_defaults(plan),
     });
-    let facts =
-        (plan.entry.facts)(&midships_model::manifest::strip(&plan.values)).context(JsonSnafu)?;
+    let facts = (plan.entry.facts)(&plan.values).context(JsonSnafu)?;
     let facts = serde_json::to_value(facts).context(JsonSnafu)?;
     if let (Some(context), Value::Object(facts)) = (context.as_object_mut(), facts) {
         context.extend(facts);

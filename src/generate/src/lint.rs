@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use midships_model::description::{ChartDescription, DescriptionError, is_within};
-use snafu::{OptionExt, ResultExt, Snafu};
+use snafu::{ResultExt, Snafu};
 
 use crate::registry::{self, ChartEntry};
 use crate::rendered::Chart;

@@ -2,7 +2,7 @@
 
 use midships_model::condition::{FieldCondition, word};
 use midships_model::description::{ChartDescription, FieldDescription};
-use midships_model::rules::{Finding, RuleText, containers};
+use midships_model::rules::{Finding, Rule, containers};
 use serde_json::{Map, Value, json};
 
 use crate::registry::ChartEntry;
@@ -33,29 +33,29 @@ pub(crate) fn of(
     settable: &ChartDescription,
 ) -> Result<ValidationRuleFiles, minijinja::Error> {
     let model = &entry.model;
-    let (rules, advisories) = (model.rules(), model.advisories());
+    let (rules, advisories) = (model.rules(), model.advisories);
     let (mut templates, mut tables) = (Vec::new(), (entry.rule_tables)());
-    for rule in rules.iter().chain(&advisories) {
+    for rule in rules.iter().chain(advisories) {
         let section = if let [only] = rule.sections {
             only
         } else {
             SECTION
         };
         let text = renderer.text(
-            rule.template,
+            &rule.template(),
             json!({ "chart": model.chart, "section": section }),
         )?;
         templates
             .push(json!({ "id": rule.id, "text": parameterized(&text, rule.id, &mut tables) }));
     }
-    let described = |rules: &[RuleText]| -> Value {
-        let entry = |rule: &RuleText| {
+    let described = |rules: &[Rule]| -> Value {
+        let entry = |rule: &Rule| {
             let hints: Map<_, _> = model
                 .hints(rule.id)
                 .into_iter()
                 .map(|(path, hint)| (path, json!(hint)))
                 .collect();
-            json!({ "id": rule.id, "sections": rule.sections, "allowed": rule.allowed, "hint": rule.hint, "hints": hints })
+            json!({ "id": rule.id, "sections": rule.sections, "allowed": rule.allowed(), "hint": rule.hint, "hints": hints })
         };
         rules.iter().map(entry).collect()
     };

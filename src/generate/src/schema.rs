@@ -4,6 +4,8 @@
 
 use midships_model::condition::FieldCondition;
 use midships_model::description::{ChartDescription, FieldDescription};
+use midships_model::fields::certificates::{CERTIFICATE_NAME_PATTERN, KIND_PATTERN};
+use midships_model::fields::kubernetes::MANIFEST_PATTERN;
 use midships_model::fields::network::{
     CIDR_OR_EMPTY_PATTERN, HOST_OR_EMPTY_PATTERN, KEY_OR_EMPTY_PATTERN,
 };
@@ -12,7 +14,6 @@ use midships_model::fields::self_healing::SCHEDULE_PATTERN;
 use midships_model::fields::{
     IMAGE_REGISTRY_PATTERN, KEY_PATTERN, NAME_OR_EMPTY_PATTERN, NAME_PATTERN,
 };
-use midships_model::manifest::{self, CERTIFICATE_NAME_PATTERN, KIND_PATTERN, MANIFEST_PATTERN};
 use midships_model::monitoring::values::{DURATION_PATTERN, LABEL_NAME_PATTERN, RUNBOOK_PATTERN};
 use midships_model::{
     backup, midships_console, nfs_storage, redis, redis_sentinel, rocketmq, rocketmq_topic_transfer,
@@ -267,7 +268,7 @@ pub(crate) fn in_words(pattern: &str) -> &str {
         backup::ID_PATTERN => "latest, or a backup ID such as 20260131T020000Z-3fa9c1",
         backup::RECIPIENT_PATTERN => "an age public key, which starts with age1",
         backup::RELEASE_PATTERN => "NAMESPACE/FULLNAME such as shop/orders-redis, or empty",
-        midships_model::manifest::values::TIME_PATTERN => {
+        midships_model::redis_cluster::replication::TIME_PATTERN => {
             "a time with a zone, such as 2026-01-31T14:02:30Z, or empty"
         }
         backup::location::ENDPOINT_PATTERN => "a URL such as https://s3.example:9000, or empty",
@@ -302,7 +303,7 @@ fn describe_console_pattern(pattern: &str) -> Option<&'static str> {
             "a URL such as http://prometheus:9090 without credentials or query, or empty"
         }
         midships_console::HEADER_PATTERN => "an HTTP header name of letters, digits and dashes",
-        other => return manifest::describe_fleet_pattern(other),
+        other => return midships_console::fleet::describe_fleet_pattern(other),
     })
 }
 

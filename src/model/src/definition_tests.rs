@@ -2,7 +2,6 @@
 
 use crate::charts::MODELS;
 use crate::description::ChartDescription;
-use crate::manifest::{strip, strip_defaults};
 use crate::view::{FromFieldValue, ReleaseValues};
 
 fn descriptions() -> Vec<ChartDescription> {
@@ -10,24 +9,6 @@ fn descriptions() -> Vec<ChartDescription> {
         .iter()
         .map(|model| model.description().unwrap())
         .collect()
-}
-
-#[test]
-fn stripping_removes_exactly_the_manifest_fields() {
-    for description in descriptions() {
-        let stripped = strip(description.defaults());
-        for field in description.fields() {
-            let is_kept = crate::condition::at(&stripped, field.path).is_some();
-            assert_eq!(
-                is_kept,
-                field.schema["x-manifest"] != true,
-                "{}",
-                field.path
-            );
-        }
-        assert_eq!(strip(&stripped), stripped);
-        assert_eq!(strip_defaults(description.defaults().clone()), stripped);
-    }
 }
 
 #[test]

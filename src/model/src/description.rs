@@ -19,8 +19,6 @@
 //! | `x-recommended` | the value that install forms preselect instead of the default |
 //! | `x-since` | the version of the chart that introduced the field |
 //! | `x-deprecated` | the version that will drop the field and the path of its replacement: `{"since", "replacement"}` |
-//! | `x-manifest` | not in the values struct, but added to it: see [`crate::manifest`] |
-//! | `x-mutability-of` | on a struct of such fields: the field of the same group whose mutability applies to those that declare none |
 //! | `x-privileged` | an offering locks the field unless it names it |
 //! | `x-recovery` | an operator must be able to set it in a recovery, so an offering locks it only by name |
 //! | `x-allowed` | the allowed values in words, where the pattern is not readable |
@@ -144,7 +142,7 @@ impl ChartDescription {
         &self.schema
     }
 
-    /// The chart's default values, including the fields that the hook's `desired.json` omits.
+    /// The chart's default values.
     #[must_use]
     pub fn defaults(&self) -> &Value {
         &self.defaults
@@ -285,6 +283,8 @@ fn normalize_schema(schema: &mut Value, default: Option<&Value>) {
             .or_insert_with(|| json!(FIRST_VERSION));
     }
     if let Some(properties) = object.get_mut("properties").and_then(Value::as_object_mut) {
+        // A chart omits a field of a shared group by giving it no default.
+        properties.retain(|name, _| default.is_none_or(|default| default.get(name).is_some()));
         for (order, (name, property)) in properties.iter_mut().enumerate() {
             let default = default.and_then(|default| default.get(name));
             if default.is_some() {

@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
-
-use crate::description::is_empty;
 
 /// The format of [`DesiredRelease`] that this version of the program writes and reads.
 pub const FORMAT: u32 = 1;
 
 /// The pod annotation that holds the desired state for an on-demand operation, in the format of `desired.json`.
 pub const ANNOTATION: &str = "midships/desired";
+
+/// The top-level values that no plan depends on.
+const OUTSIDE_PLANS: &str = "alerts allowDataLossOnStop backup checkReplacements connectionSecret extraManifests extraServices \
+    grafanaDashboard networkPolicy podDisruptionBudget restore selfHealing stopped zones";
 
 /// A release's names and all its values after Helm's merge.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -36,52 +37,16 @@ pub struct DesiredRelease<V> {
 }
 
 impl<V: Serialize> DesiredRelease<V> {
-    /// The JSON to hash for the fingerprint that decides whether an interrupted operation can
-    /// resume. It omits values that no operation depends on, and newer options while they are off.
-    /// An operation that an older hook started therefore keeps its fingerprint.
+    /// The JSON to hash for the fingerprint that decides whether an interrupted operation can resume. It omits values that no
+    /// operation depends on.
     ///
     /// # Errors
     /// When the values cannot be serialized: never for those of this crate.
     pub fn fingerprint_json(&self) -> Result<Vec<u8>, serde_json::Error> {
         let mut file = serde_json::to_value(self)?;
-        for (group, key, affects_plans) in [
-            ("/values", "selfHealing", false),
-            ("/values", "backup", false),
-            ("/values", "restore", false),
-            ("/values", "alerts", false),
-            ("/values", "grafanaDashboard", false),
-            ("/values/sentinels", "metrics", false),
-            ("/values", "zones", false),
-            ("/values/hook", "outputLogs", false),
-            ("/values", "discardUnreadMessages", true),
-            ("/values/brokers", "discardUnreadMessages", true),
-            ("/values/brokers/storage", "lostNodes", true),
-            ("/values/controllers/storage", "lostNodes", true),
-            ("/values/nameServers/storage", "lostNodes", true),
-            ("/values", "topics", true),
-            ("/values", "consumerGroups", true),
-            ("/values/brokers", "namePrefix", true),
-            ("/values/nameServers", "configuration", true),
-            ("/values/brokers", "jvmOptions", true),
-            ("/values/controllers", "jvmOptions", true),
-            ("/values/nameServers", "jvmOptions", true),
-            ("/values/proxy", "jvmOptions", true),
-            // `advertise` and `host` are omitted, because the digest of the pod template already covers them.
-            ("/values/outside", "advertise", false),
-            ("/values/outside", "host", false),
-        ] {
-            if let Some(Value::Object(group)) = file.pointer_mut(group)
-                && (!affects_plans
-                    || group
-                        .get(key)
-                        .is_some_and(|value| *value == false || is_empty(value)))
-            {
-                group.shift_remove(key);
-            }
+        if let Some(values) = file["values"].as_object_mut() {
+            values.retain(|key, _| !OUTSIDE_PLANS.split(' ').any(|it| it == key));
         }
         serde_json::to_vec(&file)
     }
 }
-
-#[cfg(test)]
-mod tests;

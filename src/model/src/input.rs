@@ -1,9 +1,5 @@
 //! Reads a hook ConfigMap of any released chart version.
-//!
-//! Only this module knows the ConfigMap's keys, and that the values are split between two keys. `desired.json` has the fields of the
-//! chart's values struct. `manifest.json` has the fields added later, because an older hook image rejects unknown keys in `desired.json`.
 
-pub(crate) mod manifest_values;
 mod rendering;
 
 use std::collections::BTreeMap;
@@ -11,10 +7,9 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 use snafu::{ResultExt, Snafu, ensure};
 
-pub use self::rendering::{
-    ConnectionSecretContent, INIT_PASSWORD, LegacyDifferences, ManifestJson, RenderTimeInput,
-};
+pub use self::rendering::{ConnectionSecretContent, INIT_PASSWORD, RenderTimeInput};
 use crate::desired::{DesiredRelease, FORMAT};
+use crate::stored;
 use crate::version::numbers;
 
 /// The ConfigMap key of the desired state. Every chart version writes it.
@@ -66,8 +61,7 @@ pub struct HookInput {
     pub text: String,
     /// The Helm revision, if known.
     pub revision: Option<u64>,
-    /// The values that `desired.json` omits, and facts that the templates determined at render
-    /// time.
+    /// Facts that the templates determined at render time.
     pub rendering: RenderTimeInput,
     /// A description of the offering (a chart derived from a built-in one) that was installed, or
     /// null.
@@ -93,20 +87,18 @@ impl HookInput {
             }
         );
         let optional = |name| key(name).and_then(|text| serde_json::from_str(&text).ok());
+        let mut desired = serde_json::from_value(document).context(MismatchSnafu)?;
+        stored::values(&mut desired, key);
         Ok(Self {
-            desired: serde_json::from_value(document).context(MismatchSnafu)?,
+            desired,
             text,
             revision: revision(key),
-            rendering: RenderTimeInput::read(key).context(MismatchSnafu)?,
+            rendering: stored::rendering(key)
+                .and_then(serde_json::from_value)
+                .context(MismatchSnafu)?,
             offering: optional("offering.json").unwrap_or_default(),
             published: optional("defaults.json").unwrap_or_default(),
         })
-    }
-
-    /// The values of `desired.json` together with those of `manifest.json`.
-    #[must_use]
-    pub fn all_values(&self) -> Value {
-        self.rendering.all_values(&self.desired)
     }
 }
 
@@ -126,12 +118,8 @@ pub fn revision(key: Keys<'_>) -> Option<u64> {
     key("revision")?.trim().parse().ok()
 }
 
-/// The values in a ConfigMap, or null if it has none. This works even if they are from an incompatible version.
+/// The values in a ConfigMap, or null if it has none.
 #[must_use]
 pub fn stored_values(data: &BTreeMap<String, String>) -> Value {
-    let document = data
-        .get(DESIRED)
-        .and_then(|text| serde_json::from_str::<Value>(text).ok());
-    let values = document.and_then(|mut document| document.get_mut("values").map(Value::take));
-    values.unwrap_or_default()
+    HookInput::read(&|key| data.get(key).cloned()).map_or(Value::Null, |input| input.desired.values)
 }

@@ -28,12 +28,12 @@
 //!
 //! // The defaults alone are incomplete: the NFS export is required.
 //! let mut values = description.defaults().clone();
-//! let findings = model.check(&values, None, &description)?;
+//! let findings = model.check(&values, None, &description);
 //! assert!(findings.iter().any(|finding| finding.path == "nfs.server"));
 //!
 //! values["nfs"]["server"] = json!("nfs.example");
 //! values["nfs"]["path"] = json!("/exports");
-//! assert!(model.check(&values, None, &description)?.is_empty());
+//! assert!(model.check(&values, None, &description).is_empty());
 //!
 //! // The server is a create-only field, so an upgrade that changes it is refused.
 //! let mut upgraded = values.clone();
@@ -47,8 +47,7 @@
 //!
 //! # Where to start
 //!
-//! Read [`nfs_storage`], a small chart with one values file and one rule table, and then [`model`]. The released values structs
-//! cannot grow, so a newer field is in a second struct beside its group. Each chart's `definition.rs` attaches those by path.
+//! Read [`nfs_storage`], a small chart with one values file and one rule table, and then [`model`].
 
 pub mod backup;
 pub mod change;
@@ -57,15 +56,12 @@ pub mod condition;
 mod definition;
 #[cfg(test)]
 mod definition_tests;
-mod definitions;
 pub mod description;
 pub mod desired;
-mod extension;
 pub mod fields;
 #[cfg(test)]
 mod in_place_tests;
 pub mod input;
-pub mod manifest;
 pub mod midships_console;
 pub mod model;
 pub mod monitoring;
@@ -81,6 +77,7 @@ pub mod risk;
 pub mod rocketmq;
 pub mod rocketmq_topic_transfer;
 pub mod rules;
+mod stored;
 pub mod tls_change;
 pub mod version;
 pub mod view;

@@ -3,17 +3,17 @@
 use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
+use schemars::generate::SchemaSettings;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::change::changes;
-use crate::definitions;
+use crate::definition::ServerDefinition;
 use crate::description::{ChartDescription, DescriptionError};
 pub use crate::names::{full_name, release_reference};
 use crate::risk::UpgradeAssessment;
-use crate::rocketmq::brokers::BrokerNamingScheme;
-use crate::rules::{self, Finding, HelmRelease, Rule, RuleInput, RuleText, Severity};
+use crate::rules::{self, Finding, HelmRelease, Rule, RuleInput, Severity};
 use crate::view::ReleaseValues;
 
 /// Implemented by each chart's values struct. Its `Default` implementation supplies the chart's defaults.
@@ -21,10 +21,17 @@ pub trait ChartValues: Default + DeserializeOwned + JsonSchema + Serialize + 'st
     /// The chart's name.
     const CHART: &'static str;
     /// The cross-field validation rules. Any violation refuses the values.
-    const RULES: &'static [Rule<Self>];
+    const RULES: &'static [&'static [Rule]];
     /// Rules that running releases may already violate. An existing violation is a warning; only a new one is refused. Their
     /// templates read nothing but `.Values`, and skip disabled components themselves.
-    const ADVISORIES: &'static [Rule<Self>] = &[];
+    const ADVISORIES: &'static [Rule] = &[];
+    /// The details of the chart's servers, if it runs any.
+    const SERVERS: Option<&'static ServerDefinition> = None;
+
+    /// Computes a number that rules read with `helper(NAME)`, as the chart's named template of that name does.
+    fn helper(&self, _name: &str) -> Option<u64> {
+        None
+    }
 
     /// The paths of configuration keys that the chart derives from a field, each with the path of that field.
     #[must_use]
@@ -42,45 +49,21 @@ pub trait ChartValues: Default + DeserializeOwned + JsonSchema + Serialize + 'st
     }
 }
 
-/// If `fullnameOverride` or `nameOverride` is set, returns that field's name and a release named `RELEASE/FULLNAME`, from which the rules
-/// derive the overridden object names.
-fn name_override(
-    values: &Value,
-    release: Option<&HelmRelease>,
-) -> Option<(&'static str, HelmRelease)> {
-    let values = ReleaseValues::of(values);
-    let (field, prefix) = match (values.fullname_override(), values.name_override()) {
-        ("", "") => return None,
-        ("", name) => ("nameOverride", full_name(name, &release?.name)),
-        (name, _) => ("fullnameOverride", name.to_owned()),
-    };
-    let (name, namespace) = release.map_or(("", ""), |release| (&release.name, &release.namespace));
-    Some((
-        field,
-        HelmRelease {
-            name: format!("{name}/{prefix}"),
-            namespace: namespace.to_owned(),
-        },
-    ))
-}
-
 /// A chart's [`ChartValues`] implementation with the type erased. Its methods take values as JSON.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub struct ChartModel {
     /// The chart's name.
     pub chart: &'static str,
+    pub(crate) servers: Option<&'static ServerDefinition>,
     describe: fn() -> Result<ChartDescription, DescriptionError>,
-    rules: fn() -> Vec<RuleText>,
-    check: CheckFn,
-    advisories: fn() -> Vec<RuleText>,
-    advise: CheckFn,
+    rules: &'static [&'static [Rule]],
+    /// The rules of [`ChartValues::ADVISORIES`].
+    pub advisories: &'static [Rule],
+    check: fn(&[Rule], &Value, Option<&HelmRelease>, &ChartDescription) -> Vec<Finding>,
     managed_keys: fn() -> Vec<(String, String)>,
     assess: fn(&Value, &Value, &mut UpgradeAssessment),
     estimate: fn(&Value, &[String]) -> Option<u32>,
 }
-
-type CheckFn =
-    fn(&Value, Option<&HelmRelease>, &ChartDescription) -> Result<Vec<Finding>, serde_json::Error>;
 
 impl ChartModel {
     /// Creates the model of the chart whose values struct is `V`.
@@ -88,20 +71,18 @@ impl ChartModel {
     pub const fn of<V: ChartValues>() -> Self {
         Self {
             chart: V::CHART,
-            describe: || ChartDescription::of::<V>(V::CHART),
-            rules: || V::RULES.iter().map(Rule::text).collect(),
-            check: |values, release, description| check(V::RULES, values, release, description),
-            advisories: || V::ADVISORIES.iter().map(Rule::text).collect(),
-            advise: |values, release, description| {
-                check(V::ADVISORIES, values, release, description)
-            },
+            servers: V::SERVERS,
+            describe: describe::<V>,
+            rules: V::RULES,
+            advisories: V::ADVISORIES,
+            check: check::<V>,
             managed_keys: V::managed_keys,
             assess: |old, new, assessment| {
-                if let (Some(old), Some(new)) = (read::<V>(old), read::<V>(new)) {
+                if let (Ok(old), Ok(new)) = (V::deserialize(old), V::deserialize(new)) {
                     old.assess(&new, assessment);
                 }
             },
-            estimate: |values, operations| read::<V>(values)?.estimate(operations),
+            estimate: |values, operations| V::deserialize(values).ok()?.estimate(operations),
         }
     }
 
@@ -115,82 +96,55 @@ impl ChartModel {
 
     /// The chart's rules, in the order of its table.
     #[must_use]
-    pub fn rules(&self) -> Vec<RuleText> {
-        let mut all = (self.rules)();
-        all.extend(self.manifest_rules().iter().map(Rule::text));
-        all
+    pub fn rules(&self) -> Vec<Rule> {
+        self.rules.concat()
     }
 
-    /// Validates complete values, including defaults, as [`rules::check`] does.
-    ///
-    /// The rules of the values struct are skipped if the values do not deserialize into it.
-    ///
-    /// # Errors
-    /// When the values cannot be serialized, which never happens for the structs of this crate.
+    /// Validates complete values, including defaults, against the rules and the required fields. The findings are sorted by path.
+    /// There are none if the values do not fit the chart's values struct, which its schema reports.
+    #[must_use]
     pub fn check(
         &self,
         values: &Value,
         release: Option<&HelmRelease>,
         description: &ChartDescription,
-    ) -> Result<Vec<Finding>, serde_json::Error> {
-        let check = |release: Option<&HelmRelease>| {
-            let mut findings = (self.check)(values, release, description)?;
-            if ReleaseValues::of(values)
-                .brokers()
-                .naming()
-                .is(BrokerNamingScheme::Roles)
-            {
-                // The `names-fit` rule cannot read `brokers.naming`, which the values struct lacks. With `Roles`, brokers have the same
-                // names as without controllers, so run that rule again with controllers disabled.
-                let mut fixed = values.clone();
-                fixed["controllers"]["enabled"] = false.into();
-                let names = (self.check)(&fixed, release, description)?.into_iter();
-                findings.retain(|finding| finding.rule != "names-fit");
-                findings.extend(names.filter(|finding| finding.rule == "names-fit"));
-            }
-            Ok::<_, serde_json::Error>(findings)
-        };
-        let mut findings = check(release)?;
-        if let Some((field, renamed)) = name_override(values, release) {
-            let with_override = check(Some(&renamed))?;
-            rules::manifest::attribute_to_override(field, &mut findings, with_override);
-        }
-        findings.extend(rules::manifest::check(&self.rules(), values, description));
-        findings.extend(self.check_manifest_fields(values, release, description)?);
-        findings.sort();
-        for finding in &mut findings {
+    ) -> Vec<Finding> {
+        let mut findings = (self.check)(&self.rules(), values, release, description);
+        findings.extend(rules::containers::check(values, description));
+        let view = ReleaseValues::of(values);
+        let overrides = [
+            ("fullnameOverride", view.fullname_override()),
+            ("nameOverride", view.name_override()),
+        ];
+        let overriding = overrides.iter().find(|(_, name)| !name.is_empty());
+        findings.retain_mut(|finding| {
             if let Some(hint) = self.hints(&finding.rule).remove(&finding.path) {
                 finding.hint = hint;
             }
-        }
-        Ok(findings)
+            let Some((field, _)) = overriding.filter(|_| finding.path == "Release.Name") else {
+                return true;
+            };
+            if finding.rule != "names-fit" {
+                return *field == "nameOverride";
+            }
+            (finding.path, finding.hint) =
+                ((*field).to_owned(), "choose a shorter name".to_owned());
+            true
+        });
+        findings.sort();
+        findings
     }
 
-    fn manifest_rules(&self) -> Vec<Rule<Value>> {
-        definitions::of(self.chart).map_or_else(Vec::new, |definition| (definition.rules)())
-    }
-
-    fn check_manifest_fields(
-        &self,
-        values: &Value,
-        release: Option<&HelmRelease>,
-        description: &ChartDescription,
-    ) -> Result<Vec<Finding>, serde_json::Error> {
-        let named = name_override(values, release)
-            .map(|(_, renamed)| renamed)
-            .or_else(|| {
-                release.map(|release| HelmRelease {
-                    name: format!("/{}", full_name(self.chart, &release.name)),
-                    namespace: release.namespace.clone(),
-                })
-            });
-        let subject = RuleInput {
-            values,
-            release: named.as_ref(),
-        };
-        let mut findings = rules::check(&self.manifest_rules(), &subject, description)?;
+    /// Returns a warning for each violation of [`ChartValues::ADVISORIES`].
+    #[must_use]
+    pub fn advise(&self, values: &Value, description: &ChartDescription) -> Vec<Finding> {
+        let mut findings = (self.check)(self.advisories, values, None, description);
         findings.retain(|finding| finding.rule != rules::REQUIRED);
-        Ok(findings)
+        for finding in &mut findings {
+            finding.severity = Severity::Warning;
+        }
+        findings.sort();
+        findings
     }
 
     /// Field-specific hints for a rule, by path. They replace the rule's general hint, and name the
@@ -203,24 +157,6 @@ impl ChartModel {
         let keys = (self.managed_keys)().into_iter();
         keys.map(|(path, field)| (path, format!("remove the key and set {field} instead")))
             .collect()
-    }
-
-    /// The rules of [`ChartValues::ADVISORIES`].
-    #[must_use]
-    pub fn advisories(&self) -> Vec<RuleText> {
-        (self.advisories)()
-    }
-
-    /// Returns a warning for each violation of [`ChartValues::ADVISORIES`]. Returns none if the
-    /// values do not fit this chart's values struct.
-    #[must_use]
-    pub fn advise(&self, values: &Value, description: &ChartDescription) -> Vec<Finding> {
-        let mut findings = (self.advise)(values, None, description).unwrap_or_default();
-        findings.retain(|finding| finding.rule != rules::REQUIRED);
-        for finding in &mut findings {
-            finding.severity = Severity::Warning;
-        }
-        findings
     }
 
     /// Returns an error for each violation of [`ChartValues::ADVISORIES`] that an upgrade
@@ -251,7 +187,7 @@ impl ChartModel {
     ) -> UpgradeAssessment {
         UpgradeAssessment::of(changes(description, old, new), |assessment| {
             (self.assess)(old, new, assessment);
-            if let Some(servers) = definitions::servers(self.chart) {
+            if let Some(servers) = self.servers {
                 let [old, new] = [old, new].map(ReleaseValues::of);
                 (servers.assess)(old, new, assessment);
                 if new.allow_data_loss_on_stop() {
@@ -271,26 +207,56 @@ impl ChartModel {
     }
 }
 
+fn describe<V: ChartValues>() -> Result<ChartDescription, DescriptionError> {
+    let settings = SchemaSettings::draft07().with(|settings| settings.inline_subschemas = true);
+    let mut schema = settings
+        .into_generator()
+        .into_root_schema_for::<V>()
+        .to_value();
+    let defaults = serde_json::to_value(V::default())
+        .map_err(|source| DescriptionError::Defaults { source })?;
+    if let Some(servers) = V::SERVERS {
+        let roles = servers.service_roles.iter();
+        let choices = roles.map(|[name, english, chinese]| json!({ "const": name, "description": english, "x-help-zh": chinese }));
+        schema["properties"]["extraServices"]["items"]["properties"]["role"]["oneOf"] =
+            choices.collect();
+    }
+    crate::recovery::mark("", &mut schema);
+    ChartDescription::from_schema(V::CHART, schema, defaults)
+}
+
 fn check<V: ChartValues>(
-    table: &[Rule<V>],
+    table: &[Rule],
     values: &Value,
     release: Option<&HelmRelease>,
     description: &ChartDescription,
-) -> Result<Vec<Finding>, serde_json::Error> {
-    let Some(values) = read::<V>(values) else {
-        return Ok(Vec::new());
+) -> Vec<Finding> {
+    let Ok(typed) = V::deserialize(values) else {
+        return Vec::new();
     };
-    let subject = RuleInput {
-        values: &values,
+    // This fills in the defaults of list items.
+    let values = &json!(typed);
+    let view = ReleaseValues::of(values);
+    let full_name = match (view.fullname_override(), view.name_override()) {
+        ("", "") => release.map(|release| full_name(V::CHART, &release.name)),
+        ("", name) => release.map(|release| full_name(name, &release.name)),
+        (name, _) => Some(name.to_owned()),
+    };
+    let input = RuleInput {
+        values,
+        typed: &typed,
         release,
+        full_name,
+        helper: &|name| typed.helper(name),
+        sections: &[],
     };
-    rules::check(table, &subject, description)
-}
-
-fn read<V: ChartValues>(values: &Value) -> Option<V> {
-    let mut values = values.clone();
-    if let Some(definition) = definitions::of(V::CHART) {
-        (definition.extensions)().remove(&mut values, |_, _| true);
-    }
-    serde_json::from_value(values).ok()
+    let missing = description.missing(values);
+    let violated = table
+        .iter()
+        .flat_map(|rule| rule.findings(&input, description));
+    missing
+        .iter()
+        .map(Finding::missing)
+        .chain(violated)
+        .collect()
 }

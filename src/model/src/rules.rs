@@ -1,81 +1,32 @@
 //! Cross-field validation rules, which JSON Schema cannot express. Each is declared once for the generator, the charts and the hook.
 
-pub(crate) mod buffer;
-mod checks;
+pub(crate) mod checks;
 pub(crate) mod common;
 pub mod containers;
 pub(crate) mod emit;
 pub(crate) mod evaluate;
 mod examples;
 pub(crate) mod expression;
-pub(crate) mod manifest;
+mod input;
 pub(crate) mod pods;
 pub(crate) mod prelude;
 pub(crate) mod schedule;
-pub(crate) mod select;
 pub(crate) mod servers;
 pub(crate) mod shared;
-pub(crate) mod spec;
 #[cfg(test)]
 pub(crate) mod tests;
 pub mod text;
 
 use std::fmt;
 
-use serde::Serialize;
-
 use crate::description::{ChartDescription, FieldDescription};
+
+use self::checks::RuleStatement;
+pub(crate) use self::input::RuleInput;
+pub use self::input::{HelmRelease, Violation};
 
 /// The rule ID reported for a required field that is empty.
 pub const REQUIRED: &str = "required";
-
-/// The Helm release whose values are validated.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub struct HelmRelease {
-    /// The release name, `.Release.Name` in templates.
-    pub name: String,
-    /// The release namespace, `.Release.Namespace` in templates.
-    pub namespace: String,
-}
-
-/// The input of a rule's check.
-#[derive(Debug)]
-pub struct RuleInput<'a, V> {
-    /// All values, defaults included.
-    pub values: &'a V,
-    /// The release, if known. Rules about object names are skipped without it.
-    pub release: Option<&'a HelmRelease>,
-}
-
-/// One field that breaks a rule.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Violation {
-    /// The field's path in the values, such as `brokers.groups`, or `Release.Name`.
-    pub path: String,
-    /// The offending value, or a description of it.
-    pub found: String,
-    /// The paths of the other fields that contribute to the violation.
-    pub because: Vec<String>,
-}
-
-impl Violation {
-    /// A violation at a path.
-    #[must_use]
-    pub fn new(path: impl Into<String>, found: impl fmt::Display) -> Self {
-        Self {
-            path: path.into(),
-            found: found.to_string(),
-            because: Vec::new(),
-        }
-    }
-
-    /// Adds the path of another field that contributes to the violation.
-    #[must_use]
-    pub fn because(mut self, path: impl Into<String>) -> Self {
-        self.because.push(path.into());
-        self
-    }
-}
 
 /// A test case for a rule. Tests run it against both the Rust check and the Helm template.
 #[derive(Clone, Copy, Debug)]
@@ -88,57 +39,69 @@ pub struct RuleTestCase {
     pub paths: &'static [&'static str],
 }
 
-/// A cross-field check on values of type `V`, in Rust and as a Helm template, with its messages and test cases.
-#[derive(Debug)]
-pub struct Rule<V> {
+/// A cross-field check, with its messages and test cases. Any chart with the fields that it reads can use it.
+#[derive(Clone, Copy)]
+pub struct Rule {
     /// The stable ID that findings report, such as `names-fit`.
     pub id: &'static str,
-    /// A description of the allowed values, for error messages.
-    pub allowed: &'static str,
+    pub(crate) allowed: &'static str,
     /// Instructions for fixing a violation.
     pub hint: &'static str,
-    /// The Rust implementation, which returns every violation.
-    pub check: fn(&RuleInput<V>) -> Vec<Violation>,
-    /// The same check as a Helm template, which writes a line `path|found` for each violation, in the same order and wording.
-    ///
-    /// It is rendered once per section, with `<< section >>` replaced by the section's name and `<< chart >>` by the chart's.
-    pub template: &'static str,
-    /// The values sections, such as `brokers`, that the rule is applied to. A rule without sections
-    /// has a single empty name.
+    pub(crate) check: RuleStatement,
+    /// The values sections, such as `brokers`, that the rule is applied to. A rule without sections has a single empty name.
     pub sections: &'static [&'static str],
     /// Cases that must be accepted or refused.
     pub examples: &'static [RuleTestCase],
 }
 
-/// A [`Rule`] without its Rust check, and therefore independent of the values type: its messages, template and test cases.
-#[derive(Clone, Copy, Debug)]
-pub struct RuleText {
-    /// The stable ID that findings report, such as `names-fit`.
-    pub id: &'static str,
-    /// A description of the allowed values, for error messages.
-    pub allowed: &'static str,
-    /// Instructions for fixing a violation.
-    pub hint: &'static str,
-    /// The check as a Helm template.
-    pub template: &'static str,
-    /// The values sections, such as `brokers`, that the rule is applied to.
-    pub sections: &'static [&'static str],
-    /// Cases that must be accepted or refused.
-    pub examples: &'static [RuleTestCase],
-}
-
-impl<V> Rule<V> {
-    /// Returns the parts of the rule that do not depend on the values type.
-    #[must_use]
-    pub const fn text(&self) -> RuleText {
-        RuleText {
-            id: self.id,
-            allowed: self.allowed,
-            hint: self.hint,
-            template: self.template,
-            sections: self.sections,
-            examples: self.examples,
+impl Rule {
+    pub(crate) const fn with(
+        self,
+        sections: &'static [&'static str],
+        examples: &'static [RuleTestCase],
+    ) -> Self {
+        Self {
+            sections,
+            examples,
+            ..self
         }
+    }
+
+    /// A description of the allowed values, for error messages.
+    #[must_use]
+    pub fn allowed(&self) -> String {
+        format!("{}{}", self.allowed, self.check.listed.join(", "))
+    }
+
+    /// The check as a Helm template, which writes a line `path|found` for each violation. It is rendered once per section, with
+    /// `<< section >>` replaced by the section's name and `<< chart >>` by the chart's.
+    #[must_use]
+    pub fn template(&self) -> String {
+        emit::template(&self.check)
+    }
+
+    /// The violations in the fields that apply to these values. They have no source spans yet.
+    pub(crate) fn findings(
+        &self,
+        input: &RuleInput<'_>,
+        description: &ChartDescription,
+    ) -> Vec<Finding> {
+        let input = RuleInput {
+            sections: self.sections,
+            ..input.clone()
+        };
+        let violations = evaluate::violations(&self.check, &input).into_iter();
+        let applying = violations.filter(|it| description.condition(&it.path).holds(input.values));
+        let finding = |violation: Violation| Finding {
+            path: violation.path,
+            rule: self.id.to_owned(),
+            found: violation.found,
+            allowed: self.allowed(),
+            hint: self.hint.to_owned(),
+            related: violation.because.into_iter().map(because).collect(),
+            ..Finding::default()
+        };
+        applying.map(finding).collect()
     }
 }
 
@@ -253,38 +216,6 @@ impl Finding {
             ..Self::default()
         }
     }
-}
-
-/// Validates values against a chart's rules and required fields.
-///
-/// Fields that do not apply to these values are skipped. The findings are sorted by path, and have no source spans yet.
-///
-/// # Errors
-/// When the values cannot be serialized, which never happens for the structs of this crate.
-pub fn check<V: Serialize>(
-    rules: &[Rule<V>],
-    subject: &RuleInput<V>,
-    description: &ChartDescription,
-) -> Result<Vec<Finding>, serde_json::Error> {
-    let values = serde_json::to_value(subject.values)?;
-    let missing = description.missing(&values);
-    let mut findings: Vec<Finding> = missing.iter().map(Finding::missing).collect();
-    for rule in rules {
-        let violations = (rule.check)(subject)
-            .into_iter()
-            .filter(|violation| description.condition(&violation.path).holds(&values));
-        findings.extend(violations.map(|violation| Finding {
-            path: violation.path,
-            rule: rule.id.to_owned(),
-            found: violation.found,
-            allowed: rule.allowed.to_owned(),
-            hint: rule.hint.to_owned(),
-            related: violation.because.into_iter().map(because).collect(),
-            ..Finding::default()
-        }));
-    }
-    findings.sort();
-    Ok(findings)
 }
 
 /// Marks the field at `path` as contributing to a finding. The result has no source span yet.

@@ -7,6 +7,14 @@ use crate::risk::{RiskKind, UpgradeAssessment};
 use crate::rocketmq::name_servers::NameServerSource;
 use crate::view::ReleaseValues;
 
+/// The `tls` fields that decide how servers connect. The others only describe the issued certificate.
+pub const FIELDS: [&str; 4] = [
+    "tls.secretName",
+    "tls.enforced",
+    "tls.verifyClients",
+    "tls.interNode",
+];
+
 /// Returns the reason, in English and Chinese, why `tls` cannot change even while the release is
 /// stopped. `old` and `new` must include the defaults.
 #[must_use]
@@ -52,10 +60,8 @@ pub(crate) fn assess(
     assessment: &mut UpgradeAssessment,
 ) {
     if old.stopped() || new.stopped() {
-        // Only these `tls` fields can be refused. The others only describe the issued certificate, and the hook does not see them.
-        let paths = ["secretName", "enforced", "verifyClients", "interNode"];
         if let Some(reason) = obstacle_between(old, new) {
-            assessment.refuse(&paths.map(|name| format!("tls.{name}")), reason);
+            assessment.refuse(&FIELDS, reason);
         }
         return;
     }

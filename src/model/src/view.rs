@@ -167,7 +167,8 @@ groups! {
     ReleaseValues {
         access_control: AccessControl<'a>, alerts: Alerts<'a>, allow_data_loss_on_stop: bool,
         authentication: Authentication<'a>, backup: Backup<'a>,
-        brokers: Brokers<'a>, cluster_domain: Option<&'a str>, common_annotations: &'a Value, controllers: Controllers<'a>,
+        brokers: Brokers<'a>, check_replacements: Option<bool>, self_healing: SelfHealing<'a>,
+        cluster_domain: Option<&'a str>, common_annotations: &'a Value, controllers: Controllers<'a>,
         fullname_override: &'a str, haproxy: Haproxy<'a>, hook: Hook<'a>, image_registry: Option<&'a str>, master_name: &'a str,
         name_override: &'a str, name_servers: NameServers<'a>, outside: Outside<'a>, persistence: Persistence<'a>,
         plugins: Vec<&'a str>, replicas: Option<u64>, replication: Replication<'a>, sentinels: Sentinels<'a>, server: Server<'a>,
@@ -185,7 +186,7 @@ groups! {
         users_secret_name: &'a str,
     }
     /// The `backup` values.
-    Backup { enabled: bool, schedule: &'a str, destination: Option<Location>, encryption: Encryption<'a> }
+    Backup { enabled: bool, schedule: &'a str, destination: Option<Location>, encryption: Encryption<'a>, continuous: Switch<'a> }
     /// `brokers` of RocketMQ.
     Brokers {
         enabled: Option<bool>, allow_restart: Option<bool>, cluster_name: &'a str, configuration: &'a Value, groups: Option<u64>,
@@ -224,6 +225,8 @@ groups! {
     }
     /// A `resources` group.
     Resources { limits: Limits<'a> }
+    /// The `selfHealing` values.
+    SelfHealing { restarts: bool, rebuild_after_node_loss: bool }
     /// `sentinels` of Redis.
     Sentinels { count: Option<u64>, quorum: Option<u64> }
     /// `server` of Redis and RabbitMQ.
@@ -233,7 +236,7 @@ groups! {
     /// `haproxy.service` of Redis.
     Service { r#type: EnumFieldValue<ServiceType> }
     /// `shards` of Redis Cluster.
-    Shards { count: Option<u64>, replicas_per_shard: Option<u64> }
+    Shards { count: Option<u64>, replicas_per_shard: Option<u64>, announce_hostnames: bool }
     /// An entry of `topology.shovels`.
     Shovel {
         source_secret_name: &'a str, source_secret_key: Option<&'a str>,
@@ -255,7 +258,7 @@ groups! {
     /// The `tls` values.
     Tls { secret_name: Option<&'a str>, issuer_ref: Issuer<'a> }
     /// `topology` of RabbitMQ.
-    Topology { federation_upstreams: Vec<Upstream<'a>>, shovels: Vec<Shovel<'a>>, users: Vec<Account<'a>> }
+    Topology { allow_default_queue_type_change: bool, federation_upstreams: Vec<Upstream<'a>>, shovels: Vec<Shovel<'a>>, users: Vec<Account<'a>> }
     /// An entry of `topology.users`.
     Account { name: &'a str, secret_name: &'a str, secret_key: Option<&'a str> }
     /// `tuning` of Redis and RabbitMQ.
@@ -323,6 +326,18 @@ impl DesiredRelease<Value> {
     #[must_use]
     pub fn view(&self) -> ReleaseValues<'_> {
         ReleaseValues(&self.values)
+    }
+
+    /// Whether the values stop the release.
+    #[must_use]
+    pub fn is_stopped(&self) -> bool {
+        self.view().stopped()
+    }
+
+    /// Whether the hook's Roles allow a server-side dry run before it evicts or rebuilds a pod.
+    #[must_use]
+    pub fn checks_admission(&self) -> bool {
+        self.view().check_replacements() == Some(true)
     }
 }
 

@@ -70,7 +70,7 @@ const PER_ZONE: Int = VOTERS.div_ceil(&COUNT);
 
 /// Requires that a majority of evenly spread voting members survives the loss of any zone. Charts
 /// apply the rule to their [`QuorumMembers::field`].
-pub(crate) const MAJORITY_SURVIVES: RuleSpec = RuleSpec {
+pub(crate) const MAJORITY_SURVIVES: Rule = Rule {
     id: "majority-survives-zone-loss",
     allowed: "fewer than half of the voting members in any one zone",
     hint: "use at least 3 zones with 3, or 5 or more, members; two data centers cannot fail over automatically (see docs/disaster-recovery.md)",

@@ -2,7 +2,7 @@
 //! template.
 
 use midships_engine::step::Problem;
-use midships_model::input::{self, RenderTimeInput};
+use midships_model::input::{self};
 use serde::{Deserialize, Serialize};
 
 use crate::objects::{Command, ConfigMap, Pod, Pvc, StatefulSet};
@@ -229,8 +229,8 @@ impl ResizedStatefulSet<'_> {
 /// revision number.
 #[must_use]
 pub fn allows_smaller_size(wanted: Option<u64>, applied: Option<&ConfigMap>) -> bool {
-    let rendering = RenderTimeInput::read(|key| applied?.data.get(key).cloned());
-    rendering.is_ok_and(|rendering| rendering.git_ops) || is_rollback(wanted, applied)
+    let input = input::HookInput::read(&|key| applied?.data.get(key).cloned());
+    input.is_ok_and(|input| input.rendering.git_ops) || is_rollback(wanted, applied)
 }
 
 /// Whether the Helm revision `wanted` is older than the deployed revision. `stands` is the

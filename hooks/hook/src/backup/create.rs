@@ -98,7 +98,7 @@ pub(crate) fn run(arguments: &CreateArguments) -> Result<(), Failure> {
 /// Whether an upgrade demoted this Redis Cluster to a standby, and then failed before Helm applied
 /// its manifests. The retry and the rollback of that upgrade must not depend on a backup.
 fn is_demoted(applied: &ReleaseSettings) -> bool {
-    if applied.file.rendering.values.replication.role == Role::None {
+    if applied.file.desired.cluster_replication().role == Role::None {
         return false;
     }
     // Reading this ConfigMap is forbidden if the applied values have no `replication.role`, so a
@@ -121,7 +121,7 @@ fn before_upgrade(
     let Some(applied) = settings.release.applied()? else {
         return Ok("no backup taken: the release is not installed yet".to_owned());
     };
-    if applied.file.rendering.is_stopped() {
+    if applied.file.desired.is_stopped() {
         return Ok("no backup taken: the release is stopped".to_owned());
     }
     // A standby that has lost its primary serves no snapshot. The upgrade that promotes it must not
@@ -133,7 +133,7 @@ fn before_upgrade(
         .replication()
         .role()
         .is(Role::Standby)
-        || applied.file.rendering.values.replication.role == Role::Standby
+        || applied.file.desired.cluster_replication().role == Role::Standby
         || is_demoted(&applied)
     {
         return Ok("no backup taken: the release is a standby".to_owned());

@@ -18,10 +18,10 @@ use midships_client_redis::{Client, InfoFields};
 use midships_engine::step::Problem;
 use midships_engine::task::TaskOptions;
 use midships_model::fields::certificates::CERTIFICATE_KEY;
-use midships_model::manifest::values::ClusterReplication;
 use midships_model::redis::cluster_standby::{
     FEEDER_PORT, FEEDER_SERVICE, STATUS, SUFFIX, StandbyRecord, StandbyStatus,
 };
+use midships_model::redis_cluster::replication::ClusterReplication;
 use midships_operations_redis::cluster_standby::{configuration, incompatibility};
 
 use super::arguments::FeedArguments;
@@ -66,7 +66,7 @@ impl StandbyFeeder {
             redis::desired(&values.file).map_err(mismatch)?,
             &values.release,
         );
-        let replication = values.file.rendering.values.replication.clone();
+        let replication = values.file.desired.cluster_replication();
         let members = desired.shards.iter().flat_map(|shard| {
             shard.servers.iter().map(|it| {
                 StandbyServer::new(it.pod.clone(), it.address.clone(), shard.number as usize)
@@ -100,7 +100,7 @@ impl StandbyFeeder {
     /// stayed the same. A new role does not count, because Helm then deletes this Deployment.
     fn is_outdated(&self, arguments: &FeedArguments) -> Option<bool> {
         let file = mounted(&arguments.source.desired).ok()?.file;
-        let replication = &file.rendering.values.replication;
+        let replication = file.desired.cluster_replication();
         let digest = configuration(&redis::desired(&file).ok()?, replication);
         Some(replication.role == self.replication.role && digest != self.settings.configuration)
     }

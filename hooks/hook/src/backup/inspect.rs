@@ -162,7 +162,8 @@ fn records(place: &StoreArguments) -> Result<bool, Failure> {
         .as_deref()
         .map(ReleaseSettings::read)
         .transpose()?;
-    Ok(settings.is_some_and(|settings| settings.file.rendering.records()))
+    Ok(settings
+        .is_some_and(|settings| settings.file.desired.view().backup().continuous().enabled()))
 }
 
 const COLUMNS: [Column; 8] = [

@@ -135,7 +135,7 @@ impl RecorderEnvironment for Recorder<'_> {
 
     fn origin(&self) -> String {
         let has_role =
-            |it: ReleaseSettings| it.file.rendering.values.replication.role != Role::None;
+            |it: ReleaseSettings| it.file.desired.cluster_replication().role != Role::None;
         // The standby site checks this origin before it follows the continuous backup. If the
         // origin is empty, it requires the user's confirmation first.
         let record = self
@@ -174,7 +174,14 @@ pub(crate) fn run(arguments: &RecordArguments) -> Result<(), Failure> {
         .map(ReleaseSettings::read)
         .transpose()?;
     let settings = if let Some(values) = &values {
-        let continuous = &values.file.rendering.values.backup.continuous;
+        let continuous = &values
+            .file
+            .desired
+            .view()
+            .backup()
+            .continuous()
+            .parse()
+            .unwrap_or_default();
         recorder::RecorderLimits::of(continuous, storage::SPOOL.into(), note)
     } else {
         let mut settings = recorder::RecorderLimits::new(storage::spool_directory(), note);

@@ -31,7 +31,7 @@ pub(crate) fn run(arguments: &RestoreArguments) -> Result<(), Failure> {
         .ok_or_else(|| Failure::Usage("--on-request needs --desired".to_owned()))?;
     let settings = ReleaseSettings::read(path)?;
     let (release, backup) = (&settings.release, settings.backup()?.common);
-    if settings.file.rendering.is_stopped() {
+    if settings.file.desired.is_stopped() {
         return Err(Problem::new(
             "stopped",
             "the release has no running servers",

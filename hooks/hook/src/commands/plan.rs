@@ -35,7 +35,6 @@ fn preview(
     let session = release.connect(&RunContext {
         clock,
         access,
-        manifest: &file.rendering.values,
         phase,
         is_run: false,
         scope: OperationScope::Usual,

@@ -12,8 +12,8 @@ use midships_actions::stop_risk::StopRisk;
 use midships_client_kubernetes::JournalAndLeaseStore;
 use midships_engine::step::{Problem, Step};
 use midships_model::change::FieldChange;
-use midships_model::manifest::values::ManifestValues;
 use midships_model::model::ChartValues;
+use midships_model::view::ReleaseValues;
 use midships_model::view::ReleaseValues;
 use midships_operations_guards::DeclaredStatefulSet;
 use midships_operations_members::MemberRequest;
@@ -150,8 +150,6 @@ pub(crate) struct RunContext<'a> {
     pub clock: Clock,
     /// The mounted credentials and certificates.
     pub access: &'a SecretMounts,
-    /// The values that `desired.json` omits.
-    pub manifest: &'a ManifestValues,
     /// The hook phase. `None` when `plan` previews both upgrade phases.
     pub phase: Option<Phase>,
     /// True for the `run` command, and false for `plan`.
@@ -290,7 +288,7 @@ pub(crate) trait Release {
     fn check_changes(
         &self,
         _changes: &[FieldChange],
-        _applied: Option<&ManifestValues>,
+        _applied: Option<ReleaseValues<'_>>,
         _access: &SecretMounts,
     ) -> Result<(), Failure> {
         Ok(())
@@ -301,7 +299,7 @@ pub(crate) trait Release {
     fn leftovers(
         &self,
         _changes: &[FieldChange],
-        _applied: &ManifestValues,
+        _applied: ReleaseValues<'_>,
         _access: &SecretMounts,
     ) -> Result<RollbackLeftovers, Failure> {
         Ok(RollbackLeftovers::default())

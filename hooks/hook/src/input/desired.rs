@@ -9,7 +9,7 @@ use midships_engine::step::Problem;
 use midships_model::desired::{ANNOTATION, DesiredRelease};
 use midships_model::input::{self, DESIRED, HookInput, Keys, RenderTimeInput};
 use midships_model::model::{ChartModel, ChartValues};
-use midships_model::rules::{HelmRelease, RuleInput, check};
+use midships_model::rules::HelmRelease;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use snafu::{ResultExt, Snafu, ensure};
@@ -66,14 +66,6 @@ pub(crate) enum Error {
         /// The deserialization error.
         source: serde_json::Error,
     },
-    /// The chart's model cannot describe its fields, which is a bug.
-    #[snafu(display("{path}: {source}; this is a bug"))]
-    Describe {
-        /// The path of `desired.json`.
-        path: String,
-        /// The model's error.
-        source: midships_model::description::DescriptionError,
-    },
     /// The pod was copied from a release in another namespace.
     #[snafu(display("{}: {}; {}", problem.object, problem.why, problem.remedy))]
     Copied {
@@ -104,7 +96,7 @@ impl Error {
                 ..
             }
             | Self::UnknownChart { .. } => "use the desired.json rendered by the chart",
-            Self::Invalid { .. } | Self::Unfit { .. } | Self::Describe { .. } => {
+            Self::Invalid { .. } | Self::Unfit { .. } => {
                 "set `hook.image` to the same midships version as the chart"
             }
             Self::Broken { .. } => &format!("correct these values and {Upgrade} again"),
@@ -175,14 +167,10 @@ impl DesiredFile {
 
     /// Parses the keys of the hook's ConfigMap. `path` is only used in messages.
     fn parse(path: &str, key: Keys<'_>) -> Result<Self, Error> {
-        let mut input = match HookInput::read(key) {
+        let input = match HookInput::read(key) {
             Err(input::Error::Empty) => return AbsentSnafu { path }.fail(),
             read => read.context(InvalidSnafu { path })?,
         };
-        // Helm passes `global` to every subchart, but it is not part of the model.
-        if let Some(values) = input.desired.values.as_object_mut() {
-            values.remove("global");
-        }
         Ok(Self {
             path: path.to_owned(),
             desired: input.desired,
@@ -217,7 +205,26 @@ impl DesiredFile {
         if self.chart() != V::CHART {
             return Err(self.unknown_chart(vec![V::CHART]));
         }
-        typed(&self.path, json!(self.desired))
+        let (path, desired) = (&self.path, &self.desired);
+        let typed = serde_json::from_value(json!(desired)).context(UnfitSnafu { path })?;
+        let release = HelmRelease {
+            name: desired.release.clone(),
+            namespace: desired.namespace.clone(),
+        };
+        // Validate the release name only if the object names derive from it. Otherwise the chart has already checked them.
+        let is_named =
+            midships_model::model::full_name(V::CHART, &release.name) == desired.full_name;
+        let check =
+            |it| ChartModel::of::<V>().check(&desired.values, is_named.then_some(&release), it);
+        let findings = midships_model::charts::description(V::CHART)
+            .into_iter()
+            .flat_map(check);
+        let findings = findings
+            .map(|it| it.to_string())
+            .collect::<Vec<_>>()
+            .join("; ");
+        ensure!(findings.is_empty(), BrokenSnafu { path, findings });
+        Ok(typed)
     }
 
     /// The error for a chart that is not one of `known`.
@@ -234,39 +241,6 @@ impl DesiredFile {
 /// no Helm release, and Helm's `lookup` function found nothing.
 pub(crate) fn is_offline() -> bool {
     std::env::var_os("MIDSHIPS_RENDERED_OFFLINE").is_some()
-}
-
-/// Deserializes the values of a chart, and fails if they violate one of its rules.
-fn typed<V: ChartValues>(path: &str, document: Value) -> Result<DesiredRelease<V>, Error>
-where
-    DesiredRelease<V>: DeserializeOwned,
-{
-    let desired: DesiredRelease<V> =
-        serde_json::from_value(document).context(UnfitSnafu { path })?;
-    let release = HelmRelease {
-        name: desired.release.clone(),
-        namespace: desired.namespace.clone(),
-    };
-    let subject = RuleInput {
-        values: &desired.values,
-        // Validate the release name only if the object names derive from it. If the full name is
-        // overridden, the chart has already checked that one.
-        release: (midships_model::model::full_name(V::CHART, &release.name) == desired.full_name)
-            .then_some(&release),
-    };
-    let description = ChartModel::of::<V>()
-        .description()
-        .context(DescribeSnafu { path })?;
-    let findings = check(V::RULES, &subject, &description).context(UnfitSnafu { path })?;
-    let joined: Vec<String> = findings.iter().map(ToString::to_string).collect();
-    ensure!(
-        findings.is_empty(),
-        BrokenSnafu {
-            path,
-            findings: joined.join("; ")
-        }
-    );
-    Ok(desired)
 }
 
 #[cfg(test)]

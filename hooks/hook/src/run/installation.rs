@@ -17,6 +17,7 @@ use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::remedy::{DeploymentTool, RemedyContext};
 use midships_engine::step::Problem;
 use midships_model::change::FieldChange;
+use midships_model::charts;
 use midships_model::description::ChartDescription;
 use midships_model::desired::DesiredRelease;
 use midships_model::model::ChartModel;
@@ -62,30 +63,6 @@ pub(crate) struct InstalledRelease {
     is_offline: bool,
 }
 
-/// Replaces defaults with stored values, which may lack newer fields.
-fn overlay(defaults: &mut Value, values: &Value) {
-    match defaults.as_object_mut().filter(|fields| !fields.is_empty()) {
-        Some(fields) => {
-            for (key, default) in fields {
-                if let Some(value) = values.get(key) {
-                    overlay(default, value);
-                }
-            }
-        }
-        None => defaults.clone_from(values),
-    }
-}
-
-/// Returns the description of a chart's fields. It is cached, because building it takes far longer
-/// than comparing values.
-fn description(chart: &'static str, model: &ChartModel) -> Option<Arc<ChartDescription>> {
-    static KNOWN: Mutex<BTreeMap<&str, Option<Arc<ChartDescription>>>> =
-        Mutex::new(BTreeMap::new());
-    let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
-    let describe = || model.description().ok().map(Arc::new);
-    known.entry(chart).or_insert_with(describe).clone()
-}
-
 /// Reads the release's Kubernetes objects. After Helm has applied the manifests, it first waits
 /// until the StatefulSet controller has observed the change.
 fn read_settled(
@@ -116,9 +93,6 @@ impl InstalledRelease {
     ) -> Result<Self, Failure> {
         let (mut lacks_store, mut applied_revision, mut was_reconciled) = (false, None, false);
         if phase == Phase::Before {
-            rollout.defaults = families::chart(&rollout.desired.chart)
-                .map(|chart| (chart.defaults)())
-                .unwrap_or_default();
             for suffix in ["journal", "operations"] {
                 lacks_store |= env.get::<ConfigMap>(&rollout.object(suffix))?.is_none();
             }
@@ -157,11 +131,7 @@ impl InstalledRelease {
             applied_revision.or(revision),
         ));
         let digest = |desired: &DesiredRelease<Value>| hash(&desired.values.to_string());
-        let applied = rollout
-            .applied
-            .as_ref()
-            .and_then(|applied| applied.desired.as_ref())
-            .map(digest);
+        let applied = rollout.applied_desired().map(digest);
         let mut is_return = false;
         if let Some(job) = &mut succession {
             job.replaces = applied.filter(|applied| *applied != digest(&rollout.desired));
@@ -186,14 +156,6 @@ impl InstalledRelease {
         file.desired
             .templates
             .clone_from(self.rollout.expected_templates());
-        for pointer in self
-            .live
-            .sets
-            .iter()
-            .filter_map(|set| self.rollout.new_class_field(set))
-        {
-            file.set(&pointer, json!(""));
-        }
         for template in volumes::new_templates(&self.rollout, &self.live).unwrap_or_default() {
             let pointer = |field| format!("/{}/storage/{field}", template.section);
             file.set(&pointer("className"), json!(template.old.class));
@@ -303,21 +265,21 @@ impl InstalledRelease {
     /// Before the apply, whether the applied revision is stopped.
     pub(crate) fn was_stopped(&self) -> bool {
         self.rollout
-            .applied
-            .as_ref()
-            .is_some_and(|applied| applied.rendering.is_stopped())
+            .applied_desired()
+            .is_some_and(DesiredRelease::is_stopped)
     }
 
     /// Whether `allowDataLossOnStop` was already on in the applied revision. It was then set for an
     /// earlier change, and does not count as consent to this one.
     pub(crate) fn had_consent_to_stop(&self) -> bool {
-        let applied = self.rollout.applied.as_ref();
-        applied.is_some_and(|it| it.rendering.values.stop.allow_data_loss_on_stop)
+        self.rollout
+            .applied_desired()
+            .is_some_and(|it| it.view().allow_data_loss_on_stop())
     }
 
     /// Whether this upgrade turns on `allowDataLossOnStop`.
     pub(crate) fn consents_to_stop(&self) -> bool {
-        self.rollout.rendering.values.stop.allow_data_loss_on_stop && !self.had_consent_to_stop()
+        self.rollout.desired.view().allow_data_loss_on_stop() && !self.had_consent_to_stop()
     }
 
     /// Checks the credentials Secret mounted at `directory`, and returns a warning if there is one.
@@ -344,11 +306,7 @@ impl InstalledRelease {
     /// Before the apply, whether the applied revision has the same credentials Secret.
     fn keeps_credentials(&self) -> bool {
         let secret = |it: &DesiredRelease<Value>| families::secret(&it.chart, &it.values);
-        let applied = self
-            .rollout
-            .applied
-            .as_ref()
-            .and_then(|it| it.desired.as_ref());
+        let applied = self.rollout.applied_desired();
         applied.is_some_and(|old| secret(old) == secret(&self.rollout.desired))
     }
 
@@ -377,22 +335,18 @@ impl InstalledRelease {
         &self,
         compare: impl Fn(&ChartModel, &Value, &Value, &ChartDescription) -> T,
     ) -> Option<T> {
-        let chart = families::chart(&self.rollout.desired.chart)?;
-        let mut old = (chart.defaults)();
-        if !self.is_new() {
-            overlay(
-                &mut old,
-                &self.rollout.applied.as_ref()?.desired.as_ref()?.values,
-            );
-        }
-        let mut new = (chart.defaults)();
-        overlay(&mut new, &self.rollout.desired.values);
-        let model = midships_model::charts::model(chart.name)?;
+        let new = &self.rollout.desired;
+        let description = charts::description(&new.chart)?;
+        let old = if self.is_new() {
+            description.defaults()
+        } else {
+            &self.rollout.applied_desired()?.values
+        };
         Some(compare(
-            model,
-            &old,
-            &new,
-            &*description(chart.name, model)?,
+            charts::model(&new.chart)?,
+            old,
+            &new.values,
+            description,
         ))
     }
 

@@ -130,7 +130,7 @@ impl<'a, E: Environment> JobRun<'a, E> {
                 .as_ref()
                 .and_then(InstalledRelease::trigger),
             action: self.requested.action,
-            stops: self.file.rendering.is_stopped(),
+            stops: self.file.desired.is_stopped(),
             release: match &self.installation {
                 None => ReleaseState::WithoutServers,
                 Some(installation) if installation.is_new() => ReleaseState::New,
@@ -213,8 +213,7 @@ impl<'a, E: Environment> JobRun<'a, E> {
             cluster: installation.map(|it| it.rollout.desired.full_name.as_str()),
             succession: installation.and_then(|it| it.succession.as_ref()),
             is_scheduled: self.is_scheduled(),
-            checks_admission: installation
-                .is_some_and(|it| it.rollout.rendering.checks_admission()),
+            checks_admission: installation.is_some_and(|it| it.rollout.desired.checks_admission()),
             lacks_store: installation.is_some_and(|it| it.lacks_store),
             is_first_install: installation.is_some_and(|it| it.was_just_created(self.env.time()))
                 && self.env.mark(degradation::RECONCILED).is_none(),

@@ -99,10 +99,6 @@ impl<'a> GuardOperation<'a> {
                     StepGoal::RestartsSkipped,
                     chart_update::skip_restarts(rollout, live),
                 ),
-                (
-                    StepGoal::PodsRelabeled,
-                    chart_update::allow_revert(rollout, live),
-                ),
                 (StepGoal::ReplacedClaimsMarked, volumes::mark(rollout, live)),
             ],
             GuardStage::Finish if rollout.applied.is_some() => vec![
@@ -113,11 +109,7 @@ impl<'a> GuardOperation<'a> {
                 (StepGoal::ProtectionLifted, protection::lift(rollout, live)),
                 (
                     StepGoal::StatefulSetsOrphaned,
-                    [
-                        chart_update::replace_claim_templates(rollout, live),
-                        volumes::outdated_sets(rollout, live),
-                    ]
-                    .concat(),
+                    volumes::outdated_sets(rollout, live),
                 ),
                 (
                     StepGoal::UnprovisionedClaimsDeleted,

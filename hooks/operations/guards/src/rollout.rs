@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use midships_model::desired::DesiredRelease;
 use midships_model::fields::StorageMode;
+use midships_model::fields::claims::PvcFields;
 use midships_model::input::RenderTimeInput;
-use midships_model::manifest::values::PvcFields;
 use midships_model::view::Storage;
 use serde_json::Value;
 
@@ -51,8 +51,12 @@ impl DeclaredStatefulSet {
     }
 
     /// Returns this StatefulSet's PVC settings in a revision.
-    pub(crate) fn claims(&self, rendering: &RenderTimeInput) -> PvcFields {
-        rendering.claims(&self.section())
+    pub(crate) fn claims(&self, desired: &DesiredRelease<Value>) -> PvcFields {
+        desired
+            .view()
+            .storage_of(&self.section())
+            .parse()
+            .unwrap_or_default()
     }
 }
 
@@ -78,8 +82,6 @@ pub struct HelmRollout {
     pub desired: DesiredRelease<Value>,
     /// The new revision's `rendering.json`, which describes the rendered manifests.
     pub rendering: RenderTimeInput,
-    /// The chart's default values.
-    pub defaults: Value,
     /// The revision that is being replaced. `None` once the new manifests are applied.
     pub applied: Option<AppliedRevision>,
     /// Whether the new revision is older than the one that it replaces.
@@ -99,7 +101,6 @@ impl HelmRollout {
         Self {
             desired,
             rendering,
-            defaults: Value::Null,
             applied: None,
             is_rollback: false,
             workloads,
@@ -126,12 +127,8 @@ impl HelmRollout {
 
     /// Whether this revision, or the one that it replaces, sets `shards.announceHostnames`.
     fn announces_hostnames(&self) -> bool {
-        let mut renderings = self
-            .applied
-            .iter()
-            .map(|applied| &applied.rendering)
-            .chain([&self.rendering]);
-        renderings.any(|rendering| rendering.values.shards.announce_hostnames)
+        let mut revisions = self.applied_desired().into_iter().chain([&self.desired]);
+        revisions.any(|it| it.view().shards().announce_hostnames())
     }
 
     /// Whether the revision renders this StatefulSet, or this Service of a StatefulSet or of a pod.
@@ -163,32 +160,24 @@ impl HelmRollout {
     /// StorageClass.
     pub(crate) fn claims(&self, workload: &DeclaredStatefulSet) -> PvcFields {
         if self.storage(workload).mode().is(StorageMode::StorageClass) {
-            workload.claims(&self.rendering)
+            workload.claims(&self.desired)
         } else {
             PvcFields::default()
         }
     }
 
-    /// Returns the applied revision if this upgrade changes only the chart version. The values must
-    /// be the same, apart from the hook image and from values that the older chart ignored.
+    /// The `desired.json` of the revision that is being replaced, if it is known.
+    #[must_use]
+    pub fn applied_desired(&self) -> Option<&DesiredRelease<Value>> {
+        self.applied.as_ref()?.desired.as_ref()
+    }
+
+    /// Returns the applied revision if this upgrade changes only the chart version and the hook image.
     pub(crate) fn updated_chart(&self) -> Option<&DesiredRelease<Value>> {
-        let applied = self.applied.as_ref()?;
-        let old = applied.desired.as_ref()?;
+        let old = self.applied_desired()?;
         let mut new = self.desired.values.clone();
         new["hook"]["image"] = old.values["hook"]["image"].clone();
-        let legacy = self
-            .rendering
-            .legacy
-            .iter()
-            .filter(|_| applied.rendering.may_keep_legacy_defaults());
-        for (pointer, own) in legacy.flat_map(|legacy| &legacy.values) {
-            if let Some(field) = new.pointer_mut(pointer) {
-                field.clone_from(own);
-            }
-        }
-        (is_same(&new, &old.values, &self.defaults)
-            && applied.rendering.has_same_values(&self.rendering))
-        .then_some(old)
+        (new == old.values).then_some(old)
     }
 
     /// Returns the pod template digests from which the pre-upgrade checks predict restarts. If only
@@ -197,21 +186,6 @@ impl HelmRollout {
     #[must_use]
     pub fn expected_templates(&self) -> &BTreeMap<String, String> {
         &self.updated_chart().unwrap_or(&self.desired).templates
-    }
-}
-
-/// Compares new and old values. A field that the older chart lacks counts as unchanged if it has
-/// its default value.
-fn is_same(new: &Value, old: &Value, default: &Value) -> bool {
-    match new.as_object() {
-        // Compare a group field by field. An object whose default is empty is a free-form map, so
-        // it is compared as a whole.
-        Some(fields) if default.as_object().is_some_and(|known| !known.is_empty()) => {
-            fields.iter().all(|(key, value)| {
-                is_same(value, old.get(key).unwrap_or(&default[key]), &default[key])
-            })
-        }
-        _ => new == old,
     }
 }
 
@@ -237,30 +211,12 @@ pub(crate) mod tests {
 
     #[test]
     fn a_chart_update_is_told_apart_from_new_values() {
-        let old =
-            json!({"hook": {"image": 1, "labels": {"a": "b"}}, "heap": 1, "imageRegistry": ""});
-        let new = json!({"hook": {"image": 2, "labels": {"a": "b"}}, "heap": 1, "imageRegistry": "global", "added": false});
-        let check = |values: &Value, old_manifest: Value, manifest: Value| {
-            let mut rollout = example(1, values);
-            rollout.defaults = json!({"hook": {"image": 0, "labels": {}}, "added": false});
-            rollout.rendering.legacy = parse(json!({"values": {"/imageRegistry": ""}}));
-            rollout.rendering.manifest.values = parse(manifest);
+        let values = |image: u8, heap: u8| json!({"hook": {"image": image}, "heap": heap});
+        for (heap, expected) in [(1, true), (2, false)] {
+            let mut rollout = example(1, &values(2, heap));
             let applied = rollout.applied.insert(AppliedRevision::default());
-            applied.desired = Some(example(1, &old).desired);
-            applied.rendering.manifest = parse(old_manifest);
-            rollout.updated_chart().is_some()
-        };
-        assert!(check(&new, json!({}), json!({})));
-        assert!(!check(&new, json!({"legacyDefaults": false}), json!({})));
-        assert!(!check(&new, json!({}), json!({"sidecars": [1]})));
-        for (pointer, value) in [
-            ("/heap", json!(2)),
-            ("/added", json!(true)),
-            ("/hook/labels", json!({})),
-        ] {
-            let mut changed = new.clone();
-            *changed.pointer_mut(pointer).unwrap() = value;
-            assert!(!check(&changed, json!({}), json!({})), "{pointer}");
+            applied.desired = Some(example(1, &values(1, 1)).desired);
+            assert_eq!(rollout.updated_chart().is_some(), expected);
         }
     }
 }

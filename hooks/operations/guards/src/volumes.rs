@@ -215,11 +215,7 @@ pub fn new_templates<'a>(
     let (Some(applied), mut found) = (&rollout.applied, Vec::new()) else {
         return Ok(Vec::new());
     };
-    for set in live
-        .sets
-        .iter()
-        .filter(|set| rollout.new_class_field(set).is_none())
-    {
+    for set in live.sets.iter() {
         let shapes = rollout.workload(set).and_then(|workload| {
             Some((
                 workload,
@@ -251,7 +247,7 @@ pub fn new_templates<'a>(
             .iter()
             .any(|it| !it.annotation(REPLACE_ANNOTATION).is_empty());
         let is_return = rollout.is_rollback
-            || (workload.claims(&applied.rendering).replace_volumes
+            || ((applied.desired.as_ref()).is_some_and(|it| workload.claims(it).replace_volumes)
                 && (applied.rendering.git_ops || is_unfinished));
         if !is_allowed && !is_return {
             return Err(Problem::new(

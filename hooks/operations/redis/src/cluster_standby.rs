@@ -17,8 +17,8 @@ mod step;
 
 use midships_client_redis::InfoFields;
 use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome};
-use midships_model::manifest::values::ClusterReplication;
 use midships_model::redis::replication::Role;
+use midships_model::redis_cluster::replication::ClusterReplication;
 
 pub use self::command::SiteCommand;
 use self::plans::{SiteOperation, SiteOperationKind};

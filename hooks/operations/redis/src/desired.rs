@@ -6,13 +6,13 @@ use std::collections::BTreeMap;
 use midships_client_kubernetes::StatefulSet;
 use midships_engine::journal::hash;
 use midships_model::fields::{Storage, StorageMode};
-use midships_model::manifest::values::{ClientRedirectFields, ClusterReplication};
 use midships_model::redis::cluster_standby::SAVE_POINTS;
 use midships_model::redis::replication::Role;
 use midships_model::redis::servers::ServerValues;
 use midships_model::redis::settings::ONLINE;
 use midships_model::redis::version::Version;
 use midships_model::redis::{PORT, TLS_PORT};
+use midships_model::redis_cluster::replication::ClusterReplication;
 use midships_model::redis_cluster::shards::MOST_REPLICAS;
 use midships_model::redis_sentinel::{SENTINEL_PORT, SENTINEL_TLS_PORT};
 use midships_model::{redis, redis_cluster, redis_sentinel};
@@ -113,6 +113,8 @@ pub struct DesiredRelease {
     pub renewal_seconds: u64,
     /// The values that are checked against the running servers.
     pub requirements: ServerRequirements,
+    /// The standby settings of a Redis Cluster.
+    pub site: ClusterReplication,
 }
 
 impl DesiredRelease {
@@ -131,13 +133,20 @@ impl DesiredRelease {
         let shards = (0..values.shards.count).map(|number| desired.shard(number, servers));
         desired.shards = shards.collect();
         desired.requirements.discards_lost_slots = values.shards.discard_lost_slots;
+        desired.requirements.allows_search_indexes = values.shards.allow_search_indexes;
         desired.requirements.zones = values.zones;
-        desired.digested(&file.templates)
+        if values.shards.announce_hostnames && desired.redirects_to_pod_ips() {
+            desired.outside = ExternalAccess::Balanced;
+        }
+        desired
+            .digested(&file.templates)
+            .at_site(&values.replication)
     }
 
     /// Sets the cluster's role, primary or standby, in replication between two sites.
     #[must_use]
     pub fn at_site(mut self, replication: &ClusterReplication) -> Self {
+        self.site = replication.clone();
         if replication.role == Role::None {
             return self;
         }
@@ -146,17 +155,6 @@ impl DesiredRelease {
         if self.is_standby() {
             self.settings
                 .insert("save".to_owned(), SAVE_POINTS.to_owned());
-        }
-        self
-    }
-
-    /// Applies `shards.allowSearchIndexes`, and `shards.announceHostnames` unless other values already decide what the servers announce.
-    #[must_use]
-    pub fn redirecting(mut self, redirects: ClientRedirectFields) -> Self {
-        self.requirements.allows_search_indexes = redirects.allow_search_indexes;
-        if redirects.announce_hostnames && self.redirects_to_pod_ips() {
-            self.outside = ExternalAccess::Balanced;
-            self.digest = hash(&format!("{} {:?}", self.digest, self.outside));
         }
         self
     }
@@ -253,6 +251,7 @@ impl DesiredRelease {
             patience_seconds: (u64::from(values.deadline_seconds()) / 2).min(LONGEST_PATIENCE),
             // A full sync takes about as long as loading the data from disk.
             renewal_seconds: 2 * u64::from(values.restart_seconds()),
+            site: ClusterReplication::default(),
             requirements: ServerRequirements::of(&groups, &file.templates),
         }
     }

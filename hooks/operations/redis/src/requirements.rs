@@ -63,6 +63,7 @@ impl ServerRequirements {
             image_tag: groups.server.image.tag.clone(),
             tls_secret: groups.tls.secret_name.clone(),
             storage: Some(persistence.storage.clone()),
+            allows_unsafe_streams: groups.allow_unsafe_streams,
             is_ephemeral: persistence.mode == PersistenceMode::None
                 || persistence.storage.mode == StorageMode::EmptyDir,
             templates: templates.clone(),

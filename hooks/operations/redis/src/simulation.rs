@@ -30,6 +30,7 @@ use midships_client_redis::{
 use midships_engine::step::Moment;
 use midships_model::redis::servers::ServerValues;
 use midships_model::redis::version::Version;
+use midships_model::redis_cluster::replication::ClusterReplication;
 
 use crate::desired::{
     DesiredRelease, ExternalAccess, ProvidedPasswords, Server, Shard, TopologyKind, Watch,
@@ -254,6 +255,7 @@ pub fn desired(shards: u32, replicas: u32) -> DesiredRelease {
         revision: None,
         patience_seconds: 600,
         renewal_seconds: 900,
+        site: ClusterReplication::default(),
         requirements: ServerRequirements::default(),
     };
     desired.shards = (0..shards)

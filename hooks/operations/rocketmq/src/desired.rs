@@ -8,7 +8,6 @@ use midships_client_rocketmq::{ClusterInfo, MasterElectionState};
 use midships_engine::journal::hexadecimal;
 use midships_model::desired;
 use midships_model::fields::{Storage, StorageMode};
-use midships_model::manifest::values::BrokerNamingScheme;
 use midships_model::rocketmq::names::{BrokerRole, ReleaseObjectNames};
 use midships_model::rocketmq::topics::{ConsumerGroup, Topic};
 use midships_model::rocketmq::{
@@ -214,19 +213,9 @@ pub struct DesiredRelease {
 }
 
 impl DesiredRelease {
-    /// Resolves a release's values, with the default `brokers.naming`.
+    /// Resolves a release's values.
     #[must_use]
     pub fn of(file: &desired::DesiredRelease<Values>, revision: Option<u64>) -> Self {
-        Self::named(file, BrokerNamingScheme::Auto, revision)
-    }
-
-    /// Resolves a release's values, with the given `brokers.naming`.
-    #[must_use]
-    pub fn named(
-        file: &desired::DesiredRelease<Values>,
-        naming: BrokerNamingScheme,
-        revision: Option<u64>,
-    ) -> Self {
         let values = &file.values;
         let names = ReleaseObjectNames {
             full_name: file.full_name.clone(),
@@ -238,10 +227,7 @@ impl DesiredRelease {
             NameServerSource::Release | NameServerSource::Addresses => 0,
         };
         let broker = |(group, role): (u32, BrokerRole)| {
-            let name = BrokerRole::of(
-                role.number(),
-                values.controllers.enabled && naming == BrokerNamingScheme::Auto,
-            );
+            let name = BrokerRole::of(role.number(), values.numbers_brokers());
             let host = names.broker_host(group, name);
             let id = match role {
                 BrokerRole::Master | BrokerRole::Replica(_) => Some(role.number().into()),

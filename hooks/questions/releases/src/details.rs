@@ -233,7 +233,11 @@ fn read<'a>(api: &'a dyn DynApi, place: &'a ReleaseRef) -> BoxFuture<'a, Result<
         let maps = maps?;
         let map = place.applied_map(&maps)?;
         let applied = input_of(map)?;
-        let (values, desired, own) = (applied.all_values(), applied.desired, applied.revision);
+        let (values, desired, own) = (
+            applied.desired.values.clone(),
+            applied.desired,
+            applied.revision,
+        );
         let has_operations =
             !name_of(&map.metadata).ends_with(WITHOUT_OPERATIONS) || operations.is_ok();
         let coming = place

@@ -53,7 +53,7 @@ pub(crate) fn read<'a>(
     Box::pin(async move {
         let (applied, pods) = futures::join!(place.applied(api), place.objects(api));
         let (applied, pods): (_, Vec<Pod>) = (applied?, pods?);
-        if applied.rendering.is_stopped()
+        if applied.desired.is_stopped()
             && pods
                 .iter()
                 .all(|pod| component_of(&pod.metadata).as_deref() == Some("hook"))

@@ -118,17 +118,10 @@ pub(crate) async fn with_values<'a>(
             full_name: release.full_name.clone(),
         };
         let applied = input_of(place.applied_map(own(&maps, release)).ok()?);
-        let HookInput {
-            mut desired,
-            rendering,
-            ..
-        } = value_or_record(&release.full_name, applied, unknown)?;
-        // Take `replication` from the rendering if `desired.json` lacks it. A chart whose values
-        // struct predates standbys declares that group outside the struct.
-        if desired.view().replication().role() == EnumFieldValue::Absent {
-            desired.values["replication"] = serde_json::json!(rendering.values.replication);
-        }
-        Some((release, desired))
+        Some((
+            release,
+            value_or_record(&release.full_name, applied, unknown)?.desired,
+        ))
     });
     read.collect()
 }

@@ -165,7 +165,7 @@ fn complete(
                 && place
                     .applied(api)
                     .await
-                    .is_ok_and(|it| it.rendering.is_stopped())
+                    .is_ok_and(|it| it.desired.is_stopped())
             {
                 return Summary {
                     health: ReleaseState::Stopped,

@@ -12,27 +12,10 @@ use serde_json::{Value, json};
 
 pub(crate) use shape::NormalizationSchema;
 
-/// Returns the content of a chart's `fields.json`, which tells the templates how to normalize
-/// values. For an offering, the `settable` fields are a subset of the `base` chart's.
-pub(crate) fn chart_file(settable: &ChartDescription, base: &ChartDescription) -> Value {
-    let manifest = base.fields().into_iter();
-    let manifest = manifest.filter(|field| field.schema["x-manifest"] == true);
-    let manifest: Vec<_> = manifest
-        .map(|field| {
-            // Fields marked `x-manifest` are removed from `desired.json` and stored in
-            // `manifest.json`. If a whole group is marked, remove the group instead of the single
-            // field.
-            let group = field
-                .path
-                .match_indices('.')
-                .map(|(end, _)| &field.path[..end])
-                .find(|path| base.schema_at(path).is_some_and(|group| group["x-manifest"] == true));
-            json!({ "path": field.path, "default": field.default, "remove": group.unwrap_or(field.path) })
-        })
-        .collect();
+/// Returns the content of a chart's `fields.json`, which tells the templates how to normalize the values that users can set.
+pub(crate) fn chart_file(settable: &ChartDescription) -> Value {
     json!({
         "shape": NormalizationSchema::of(settable.schema()),
         "globals": globals::targets(settable),
-        "manifest": manifest,
     })
 }

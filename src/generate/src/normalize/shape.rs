@@ -1,7 +1,6 @@
 //! Normalizes values to their canonical spelling, using a reduced form of the chart's schema.
 
 use std::collections::BTreeMap;
-use std::ops::Not;
 
 use midships_model::fields::quantity::{
     BYTES_OR_ZERO_PATTERN, BYTES_PATTERN, CPU_PATTERN, MIN_PLAIN_BYTES, QUANTITY_PATTERN,

@@ -88,7 +88,7 @@ pub struct Icon {
 }
 
 /// A validated offering: a chart that exposes a subset of a built-in chart's fields.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct Offering {
     entry: &'static ChartEntry,
     file: OfferingFile,
@@ -321,7 +321,7 @@ impl Offering {
     /// Converts the offering's values, including defaults, into values of the base chart.
     #[must_use]
     pub fn complete(&self, values: &Value) -> Value {
-        midships_model::manifest::strip_defaults(self.completion.complete(values))
+        self.completion.complete(values)
     }
 
     /// Validates a values file for the offering's chart, as [`crate::validate()`] does for a

@@ -60,9 +60,6 @@ pub(crate) struct ServerChartFacts {
     /// The Helm expressions of which any one, if true, means that a pod's data does not survive a
     /// restart.
     pub is_volatile_if: &'static str,
-    /// The Helm expressions that, if all are true, mean that pods created by the first released
-    /// chart versions must not restart. Empty for a chart that was added later.
-    pub keeps_legacy_pods_if: &'static str,
     /// The Helm expressions of which any one, if true, means that the release has Deployments.
     /// Empty if the post-upgrade Job waits for no Deployment.
     pub has_deployments_if: &'static str,
@@ -74,9 +71,7 @@ pub(crate) struct ServerChartFacts {
     pub always_generates_secrets: bool,
     /// Whether the preflight check can be a container of the pre-install Job.
     pub merges_preflight: bool,
-    /// Whether a startup probe waits until the server has registered with its peers.
-    pub probes_registration: bool,
-    /// Whether new releases run some probes less often than those of older charts.
+    /// Whether some probes run less often, because each starts a process.
     pub has_rare_probes: bool,
     /// Whether the chart has on-demand Jobs, which read their values from a pod annotation.
     pub runs_jobs_on_demand: bool,

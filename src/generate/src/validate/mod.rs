@@ -281,14 +281,15 @@ pub fn decode(bytes: &[u8]) -> Result<&str, Box<Finding>> {
 }
 
 /// Merges a values file over the chart's defaults, as Helm does: mappings are merged, other values
-/// are replaced, and `null` resets a field. A file that is not a mapping changes nothing. [Manifest
-/// fields](midships_model::manifest) appear only if they differ from their defaults.
+/// are replaced, and `null` resets a field. A file that is not a mapping changes nothing.
 ///
 /// # Errors
 /// When no chart has that name.
 pub fn merged(chart: &str, text: &str) -> Result<Value, ValidateError> {
-    let values = merged_with_defaults(ValidationTarget::named(chart)?.described(), text);
-    Ok(midships_model::manifest::strip_defaults(values))
+    Ok(merged_with_defaults(
+        ValidationTarget::named(chart)?.described(),
+        text,
+    ))
 }
 
 /// The hint for a values file that is not a mapping.

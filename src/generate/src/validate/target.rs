@@ -5,7 +5,8 @@ use std::sync::OnceLock;
 use jsonschema::Validator;
 use midships_model::change::changes;
 use midships_model::description::{ChartDescription, DescriptionError};
-use midships_model::manifest::{with_issued_secret, with_minimum_volume_size};
+use midships_model::fields::certificates::with_issued_secret;
+use midships_model::fields::volume_size::with_minimum_volume_size;
 use midships_model::risk::UpgradeAssessment;
 use midships_model::rules::{Finding, HelmRelease};
 use serde_json::Value;
@@ -159,8 +160,7 @@ impl<'a> ValidationTarget<'a> {
     ) -> Result<Vec<Finding>, ValidateError> {
         let completed = self.complete(values);
         let model = &self.entry.model;
-        let found = model.check(&completed, release, self.base);
-        let mut found = found.context(ValuesSnafu)?;
+        let mut found = model.check(&completed, release, self.base);
         for finding in &mut found {
             let own = self.completion.own_field_of(&finding.path);
             if let Some(name) = own.filter(|_| self.described().schema_at(&finding.path).is_none())

@@ -6,18 +6,8 @@ use serde::{Deserialize, Serialize};
 /// The default cron schedule of the restore drill, a Job that tests whether a backup can be restored.
 pub(crate) const DRILL_SCHEDULE: &str = "0 4 * * 0";
 
-/// Fields of `backup` in the Redis charts.
-#[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct ContinuousBackupFields {
-    /// Records every write in the backup destination, so that you can restore the data of any moment.
-    #[schemars(title = "Point-in-time recovery")]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "时间点恢复", "x-help-zh" = "将每次写入记录到备份存储中，以便恢复任意时刻的数据。"))]
-    pub continuous: ContinuousBackupSettings,
-}
-
 /// Fields of `backup.continuous`.
-#[derive(Clone, Debug, Deserialize, JsonSchema, Serialize)]
+#[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ContinuousBackupSettings {
     /// Run a recorder that stores the replication stream (version 7.0 or later). No server restarts.

@@ -2,7 +2,7 @@
 //! cert-manager issue one.
 
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::NAME_OR_EMPTY_PATTERN;
@@ -15,13 +15,13 @@ pub const PRIVATE_KEY: &str = "tls.key";
 pub const AUTHORITIES_KEY: &str = "ca.crt";
 
 /// Fields of `tls`.
-#[derive(JsonSchema, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct CertificateIssuanceFields {
+#[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct CertificateIssuance {
     /// The cert-manager issuer of a certificate with every name that the release needs.
     #[schemars(title = "Issuer")]
     #[schemars(extend("x-title-zh" = "签发者", "x-help-zh" = "cert-manager 签发者，用于签发包含该 Release 所需全部名称的证书。"))]
-    issuer_ref: IssuerReference,
+    pub issuer_ref: IssuerReference,
     /// More DNS names or IPv4 addresses for the issued certificate, such as those of a load balancer.
     #[schemars(
         title = "Extra certificate names",
@@ -29,14 +29,14 @@ pub(crate) struct CertificateIssuanceFields {
         inner(regex(pattern = CERTIFICATE_NAME_PATTERN), length(max = 253))
     )]
     #[schemars(extend("x-title-zh" = "证书附加名称", "x-help-zh" = "签发的证书中附加的 DNS 名称或 IPv4 地址，例如负载均衡器的名称。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    extra_names: Vec<String>,
+    pub extra_names: Vec<String>,
     /// Lifetime of the issued certificate. cert-manager renews it after two thirds.
     #[schemars(title = "Certificate lifetime", range(min = 45, max = 3650))]
-    #[schemars(extend("x-title-zh" = "证书有效期", "x-help-zh" = "签发的证书的有效期。cert-manager 在有效期过去三分之二时续期。", "x-unit" = "d", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    lifetime_days: u32,
+    #[schemars(extend("x-title-zh" = "证书有效期", "x-help-zh" = "签发的证书的有效期。cert-manager 在有效期过去三分之二时续期。", "x-unit" = "d", "x-mutability" = "online", "x-since" = "0.3.0", "x-level" = "expert"))]
+    pub lifetime_days: u32,
 }
 
-impl Default for CertificateIssuanceFields {
+impl Default for CertificateIssuance {
     fn default() -> Self {
         Self {
             issuer_ref: IssuerReference {
@@ -50,21 +50,22 @@ impl Default for CertificateIssuanceFields {
     }
 }
 
-#[derive(JsonSchema, Serialize)]
+/// A cert-manager issuer.
+#[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct IssuerReference {
+pub struct IssuerReference {
     /// Enables TLS with a certificate from this issuer, stored in `tls.secretName` or else `FULLNAME-tls`. The issuer must supply `ca.crt`.
     #[schemars(title = "Issuer name", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
     #[schemars(extend("x-title-zh" = "签发者名称", "x-help-zh" = "使用该签发者签发的证书启用 TLS。证书保存在 tls.secretName 中，未设置时为 FULLNAME-tls。签发者必须提供 ca.crt。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    name: String,
+    pub name: String,
     /// `Issuer`, `ClusterIssuer`, or the kind of an external issuer.
     #[schemars(title = "Issuer kind", regex(pattern = KIND_PATTERN), length(max = 63))]
     #[schemars(extend("x-title-zh" = "签发者类型", "x-help-zh" = "Issuer、ClusterIssuer 或外部签发者的类型。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    kind: String,
+    pub kind: String,
     /// The API group of an external issuer.
     #[schemars(title = "Issuer API group", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
-    #[schemars(extend("x-title-zh" = "签发者 API 组", "x-help-zh" = "外部签发者的 API 组。", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    group: String,
+    #[schemars(extend("x-title-zh" = "签发者 API 组", "x-help-zh" = "外部签发者的 API 组。", "x-mutability" = "online", "x-since" = "0.3.0", "x-level" = "expert"))]
+    pub group: String,
 }
 
 /// The kind of a Kubernetes object.

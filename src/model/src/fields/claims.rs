@@ -2,13 +2,12 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
 
 use crate::fields::{PassThroughObject, annotations_schema, labels_schema};
 
 /// Fields of `storage`.
-#[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(default, rename_all = "camelCase")]
 pub struct PvcFields {
     /// Allow a change of `className` or a smaller `size`. The upgrade gives one pod at a time a new PVC, and refills it from its peers.
     #[schemars(title = "Replace volumes")]
@@ -16,25 +15,10 @@ pub struct PvcFields {
     pub replace_volumes: bool,
     /// Labels of the PVCs, including existing ones, for example to select them for a resizer or a backup tool.
     #[schemars(title = "PVC labels", schema_with = "labels_schema")]
-    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "PVC 标签", "x-help-zh" = "PVC（包括已有 PVC）的标签，例如供扩容工具或备份工具选择。", "x-mutability" = "online", "x-since" = "0.5.0"))]
+    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "PVC 标签", "x-help-zh" = "PVC（包括已有 PVC）的标签，例如供扩容工具或备份工具选择。", "x-mutability" = "online", "x-since" = "0.5.0", "x-level" = "expert"))]
     pub labels: PassThroughObject,
     /// Annotations of the PVCs, including existing ones.
     #[schemars(title = "PVC annotations", schema_with = "annotations_schema")]
-    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "PVC 注解", "x-help-zh" = "PVC（包括已有 PVC）的注解。", "x-mutability" = "online", "x-since" = "0.5.0"))]
+    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "PVC 注解", "x-help-zh" = "PVC（包括已有 PVC）的注解。", "x-mutability" = "online", "x-since" = "0.5.0", "x-level" = "expert"))]
     pub annotations: PassThroughObject,
-}
-
-impl PvcFields {
-    /// Reads the PVC settings under `SECTION.storage`, for a section such as `persistence`. `changed` holds the values that differ from
-    /// their defaults, by dotted path.
-    #[must_use]
-    pub fn of(changed: &Map<String, Value>, section: &str) -> Self {
-        let field = |name: &str| changed.get(&format!("{section}.storage.{name}"));
-        let map = |name| field(name).and_then(Value::as_object).cloned();
-        Self {
-            replace_volumes: field("replaceVolumes") == Some(&Value::Bool(true)),
-            labels: map("labels").unwrap_or_default(),
-            annotations: map("annotations").unwrap_or_default(),
-        }
-    }
 }

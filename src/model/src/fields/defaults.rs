@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use super::PassThroughObject;
+use super::claims::PvcFields;
 use super::hook::{HookJobSettings, HookLogOutputPolicy};
+use super::pod::SecurityContexts;
 use super::{
     AccessMode, ByteQuantity, Cpu, Image, Limits, PullPolicy, PvcRetention, Requests, Resources,
     Storage, StorageMode,
@@ -21,10 +24,12 @@ pub(crate) fn resources(cpu: &str, memory: &str, memory_limit: &str) -> Resource
         requests: Requests {
             cpu: Cpu(cpu.to_owned()),
             memory: ByteQuantity(memory.to_owned()),
+            other: PassThroughObject::new(),
         },
         limits: Limits {
             cpu: Cpu(String::new()),
             memory: ByteQuantity(memory_limit.to_owned()),
+            other: PassThroughObject::new(),
         },
     }
 }
@@ -39,6 +44,7 @@ pub(crate) fn storage(size: &str) -> Storage {
         lost_nodes: Vec::new(),
         on_scale_in: PvcRetention::Retain,
         on_uninstall: PvcRetention::Retain,
+        claims: PvcFields::default(),
     }
 }
 
@@ -53,5 +59,6 @@ pub(crate) fn hook() -> HookJobSettings {
         annotations: BTreeMap::new(),
         node_selector: BTreeMap::new(),
         tolerations: Vec::new(),
+        security: SecurityContexts::default(),
     }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::pod::PodAdditions;
 use super::{
     AntiAffinity, NAME_OR_EMPTY_PATTERN, PassThroughObject, TopologySpreadConstraint,
     annotations_schema, labels_schema,
@@ -50,6 +51,9 @@ pub struct DeploymentPod {
     )]
     #[schemars(extend("x-title-zh" = "优先级类", "x-help-zh" = "Pod 的 priorityClassName。留空则使用集群默认值。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub priority_class_name: String,
+    /// The security contexts, and the user's containers.
+    #[serde(flatten)]
+    pub additions: PodAdditions,
 }
 
 impl Default for DeploymentPod {
@@ -63,6 +67,7 @@ impl Default for DeploymentPod {
             affinity: PassThroughObject::new(),
             topology_spread: Vec::new(),
             priority_class_name: String::new(),
+            additions: PodAdditions::default(),
         }
     }
 }

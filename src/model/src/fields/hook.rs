@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::pod::SecurityContexts;
 use super::{Image, PassThroughObject, Resources, annotations_schema, labels_schema};
 
 /// The policy for printing the log of a hook Job in Helm's output.
@@ -62,4 +63,7 @@ pub struct HookJobSettings {
     #[schemars(title = "Tolerations")]
     #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍度", "x-help-zh" = "Hook Pod 的容忍度，写法同 Kubernetes。", "x-level" = "expert", "x-mutability" = "online"))]
     pub tolerations: Vec<PassThroughObject>,
+    /// The security contexts.
+    #[serde(flatten)]
+    pub security: SecurityContexts,
 }

@@ -93,7 +93,7 @@ pub(super) fn egress_rules_schema(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "array", "items": closed_mapping(&[("array", "to ports")]) })
 }
 
-pub(super) fn env_from_schema(_: &mut SchemaGenerator) -> Schema {
+pub(crate) fn env_from_schema(_: &mut SchemaGenerator) -> Schema {
     let mut reference = closed_mapping(&[("string", "name"), ("boolean", "optional")]).to_value();
     reference["required"] = json!(["name"]);
     let mut source =

@@ -1,21 +1,21 @@
 //! Groups of fields that several charts and sections share: images, resources, storage, pods.
 
 pub mod certificates;
-pub(crate) mod claims;
+pub mod claims;
 pub mod configuration;
 pub(crate) mod defaults;
 pub mod deployment;
 pub mod hook;
-pub(crate) mod kubernetes;
+pub mod kubernetes;
 pub mod monitoring;
 pub mod network;
-pub(crate) mod pod;
+pub mod pod;
 pub mod quantity;
 pub(crate) mod restarts;
-pub(crate) mod root;
+pub mod root;
 pub mod self_healing;
-pub(crate) mod servers;
-pub(crate) mod volume_size;
+pub mod servers;
+pub mod volume_size;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -24,6 +24,9 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{self, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Map, Value, json};
+
+use self::claims::PvcFields;
+use self::pod::{PodAdditions, Probes};
 
 /// A fragment of a Kubernetes object that the chart passes through unchanged.
 pub type PassThroughObject = Map<String, Value>;
@@ -241,6 +244,11 @@ pub struct Requests {
     #[schemars(title = "Memory request", extend("pattern" = quantity::BYTES_OR_ZERO_PATTERN))]
     #[schemars(extend("x-title-zh" = "内存请求", "x-help-zh" = "为容器预留的内存。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub memory: ByteQuantity,
+    /// Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`.
+    #[schemars(title = "Other resources", schema_with = "pod::resources_schema")]
+    #[schemars(extend("x-title-zh" = "其他资源", "x-help-zh" = "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[serde(default)]
+    pub other: PassThroughObject,
 }
 
 /// The resource limits of a container.
@@ -255,6 +263,11 @@ pub struct Limits {
     #[schemars(title = "Memory limit")]
     #[schemars(extend("x-title-zh" = "内存上限", "x-help-zh" = "容器最多使用的内存。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub memory: ByteQuantity,
+    /// Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`.
+    #[schemars(title = "Other resources", schema_with = "pod::resources_schema")]
+    #[schemars(extend("x-title-zh" = "其他资源", "x-help-zh" = "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[serde(default)]
+    pub other: PassThroughObject,
 }
 
 /// CPU and memory of a container.
@@ -354,6 +367,9 @@ pub struct Storage {
     #[schemars(title = "PVC retention on uninstall")]
     #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "卸载时的 PVC 保留策略", "x-help-zh" = "卸载 Release 时是否保留 PVC（whenDeleted）。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub on_uninstall: PvcRetention,
+    /// The metadata of the PVCs, and their replacement.
+    #[serde(flatten)]
+    pub claims: PvcFields,
 }
 
 /// The strictness of the anti-affinity that places pods on different nodes.
@@ -490,6 +506,20 @@ pub struct PodSettings {
     #[schemars(title = "Startup timeout", range(min = 60, max = 86400))]
     #[schemars(extend("x-title-zh" = "启动超时", "x-help-zh" = "允许的启动时间，超时后启动探针会重启容器。", "x-unit" = "s", "x-level" = "expert", "x-mutability" = "restart"))]
     pub startup_seconds: u32,
+    /// The security contexts, and the user's containers.
+    #[serde(flatten)]
+    pub additions: PodAdditions,
+    /// Sources of environment variables for the main container, in Kubernetes format (`envFrom`).
+    #[schemars(
+        title = "Environment sources",
+        schema_with = "crate::fields::kubernetes::env_from_schema"
+    )]
+    #[schemars(extend("x-title-zh" = "环境变量来源", "x-help-zh" = "主容器环境变量的来源，写法同 Kubernetes（envFrom）。", "x-widget" = "yaml", "x-privileged" = true, "x-since" = "0.2.0", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[serde(default)]
+    pub env_from: Vec<Value>,
+    /// The timing of the probes.
+    #[serde(flatten)]
+    pub probes: Probes,
 }
 
 impl Default for PodSettings {
@@ -508,6 +538,9 @@ impl Default for PodSettings {
             priority_class_name: String::new(),
             termination_grace_period_seconds: 0,
             startup_seconds: 300,
+            additions: PodAdditions::default(),
+            env_from: Vec::new(),
+            probes: Probes::default(),
         }
     }
 }

@@ -46,21 +46,6 @@ pub struct SelfHealing {
     #[schemars(title = "Schedule", regex(pattern = SCHEDULE_PATTERN), length(max = 255))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "执行计划", "x-help-zh" = "修复任务的执行时间，cron 格式（CronJob 的 spec.schedule）。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub schedule: String,
-}
-
-impl Default for SelfHealing {
-    fn default() -> Self {
-        Self {
-            enabled: false,
-            schedule: DEFAULT_SCHEDULE.to_owned(),
-        }
-    }
-}
-
-/// Fields of `selfHealing`.
-#[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct SelfHealingRestartFields {
     /// Also perform the rolling restarts that `kubectl rollout restart` or Reloader request, unless they would lose data.
     #[schemars(title = "Perform pending restarts")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "执行待处理的重启", "x-help-zh" = "同时执行 kubectl rollout restart 或 Reloader 请求的滚动重启，会丢失数据的除外。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
@@ -70,4 +55,15 @@ pub struct SelfHealingRestartFields {
     #[schemars(title = "Rebuild after node loss")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "节点丢失后重建", "x-help-zh" = "节点被删除或带有 out-of-service 污点后，如果其他 Pod 持有数据，则为该节点上的 Pod 更换存储卷。此项会添加一个用于读取 Node 和 PV 的 ClusterRole。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.4.0"))]
     pub rebuild_after_node_loss: bool,
+}
+
+impl Default for SelfHealing {
+    fn default() -> Self {
+        Self {
+            enabled: false,
+            schedule: DEFAULT_SCHEDULE.to_owned(),
+            restarts: false,
+            rebuild_after_node_loss: false,
+        }
+    }
 }

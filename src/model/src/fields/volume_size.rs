@@ -1,32 +1,8 @@
 //! The field `minimumVolumeSize`, and its effect on the sizes of PVCs.
 
-use std::borrow::Cow;
-
-use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
-use serde::Serialize;
 use serde_json::Value;
 
-use crate::fields::quantity::{BYTES_OR_ZERO_PATTERN, thousandths};
-
-/// A quantity that may be zero.
-#[derive(Serialize)]
-pub(super) struct MinimumSize(&'static str);
-
-impl Default for MinimumSize {
-    fn default() -> Self {
-        Self("0Gi")
-    }
-}
-
-impl JsonSchema for MinimumSize {
-    fn schema_name() -> Cow<'static, str> {
-        "MinimumSize".into()
-    }
-
-    fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        json_schema!({ "type": "string", "pattern": BYTES_OR_ZERO_PATTERN })
-    }
-}
+use crate::fields::quantity::thousandths;
 
 /// Raises the `storage.size` of each section that has PVCs to `minimumVolumeSize`, as the templates do.
 #[must_use]

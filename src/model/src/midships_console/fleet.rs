@@ -1,7 +1,7 @@
 //! The `fleet` values, which list the Kubernetes clusters that the console shows.
 
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::features::BASE_URL_PATTERN;
 use crate::fields::NAME_OR_EMPTY_PATTERN;
@@ -29,31 +29,22 @@ pub fn describe_fleet_pattern(pattern: &str) -> Option<&'static str> {
     })
 }
 
-/// Root fields of the console's chart.
-#[derive(Default, JsonSchema, Serialize)]
+/// The other clusters that the console shows.
+#[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct FleetTopLevelField {
-    /// Other Kubernetes clusters whose releases the console shows and operates, with each user's own token.
-    #[schemars(title = "Fleet")]
-    #[schemars(extend("x-title-zh" = "多集群", "x-help-zh" = "控制台查看和操作其 Release 的其他 Kubernetes 集群，均使用用户自己的令牌。"))]
-    fleet: FleetSettings,
-}
-
-#[derive(JsonSchema, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct FleetSettings {
+pub struct FleetSettings {
     /// Name of the cluster that the console runs in. Printed commands use it as the kubeconfig context.
     #[schemars(title = "Name of this cluster", regex(pattern = CLUSTER_NAME_PATTERN), length(max = 100))]
     #[schemars(extend("x-title-zh" = "本集群名称", "x-help-zh" = "控制台所在集群的名称。页面给出的命令将其用作 kubeconfig 上下文。", "x-level" = "advanced", "x-mutability" = "restart", "x-since" = "0.3.0"))]
-    name: String,
+    pub name: String,
     /// Region or data center of the cluster that the console runs in.
     #[schemars(title = "Site of this cluster", length(max = 63))]
     #[schemars(extend("x-title-zh" = "本集群站点", "x-help-zh" = "控制台所在集群的地域或数据中心。", "x-level" = "advanced", "x-mutability" = "restart", "x-since" = "0.3.0"))]
-    site: String,
+    pub site: String,
     /// The other clusters. The console contacts only their API servers and their Prometheus servers.
     #[schemars(title = "Other clusters", length(max = 50))]
     #[schemars(extend("x-title-zh" = "其他集群", "x-help-zh" = "其他集群。控制台只访问它们的 API 服务器和 Prometheus。", "x-level" = "advanced", "x-mutability" = "restart", "x-since" = "0.3.0"))]
-    clusters: Vec<RemoteCluster>,
+    pub clusters: Vec<RemoteCluster>,
 }
 
 impl Default for FleetSettings {
@@ -67,44 +58,44 @@ impl Default for FleetSettings {
 }
 
 /// Another Kubernetes cluster.
-#[derive(JsonSchema, Serialize)]
+#[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct RemoteCluster {
+pub struct RemoteCluster {
     /// Name of the cluster. Printed commands use it as the kubeconfig context.
     #[schemars(regex(pattern = CLUSTER_NAME_PATTERN), length(max = 100))]
-    #[schemars(title = "Name", extend("x-title-zh" = "名称", "x-help-zh" = "集群的名称。页面给出的命令将其用作 kubeconfig 上下文。"))]
-    name: String,
+    #[schemars(title = "Name", extend("x-title-zh" = "名称", "x-help-zh" = "集群的名称。页面给出的命令将其用作 kubeconfig 上下文。", "x-level" = "expert", "x-mutability" = "restart"))]
+    pub name: String,
     /// Its region or data center.
     #[serde(default)]
     #[schemars(length(max = 63))]
-    #[schemars(title = "Site", extend("x-title-zh" = "站点", "x-help-zh" = "集群所在的地域或数据中心。"))]
-    site: String,
+    #[schemars(title = "Site", extend("x-title-zh" = "站点", "x-help-zh" = "集群所在的地域或数据中心。", "x-level" = "expert", "x-mutability" = "restart"))]
+    pub site: String,
     /// URL of its API server, with an optional path such as that of Karmada's cluster proxy.
     #[schemars(regex(pattern = API_SERVER_PATTERN), length(max = 500))]
-    #[schemars(title = "API server", extend("x-title-zh" = "API 服务器", "x-help-zh" = "API 服务器的 URL，可带路径，例如 Karmada 集群代理的路径。"))]
-    api_server: String,
+    #[schemars(title = "API server", extend("x-title-zh" = "API 服务器", "x-help-zh" = "API 服务器的 URL，可带路径，例如 Karmada 集群代理的路径。", "x-level" = "expert", "x-mutability" = "restart"))]
+    pub api_server: String,
     /// CA certificate of the API server: PEM, or `certificate-authority-data` from a kubeconfig. Leave empty to trust public CAs.
     #[serde(default)]
     #[schemars(regex(pattern = CA_PATTERN), length(max = 8192))]
-    #[schemars(title = "CA certificate", extend("x-title-zh" = "CA 证书", "x-help-zh" = "API 服务器的 CA 证书：PEM 格式，或 kubeconfig 中的 certificate-authority-data。留空则信任公共 CA。"))]
-    ca_certificate: String,
+    #[schemars(title = "CA certificate", extend("x-title-zh" = "CA 证书", "x-help-zh" = "API 服务器的 CA 证书：PEM 格式，或 kubeconfig 中的 certificate-authority-data。留空则信任公共 CA。", "x-level" = "expert", "x-mutability" = "restart"))]
+    pub ca_certificate: String,
     /// Send this cluster the token that users give for the console's own cluster. Its administrators could then use that token there.
     #[serde(default)]
-    #[schemars(title = "Share the sign-in", extend("x-title-zh" = "共用登录", "x-help-zh" = "将用户为控制台所在集群提供的令牌发送给此集群。此集群的管理员因而可以在控制台所在集群使用该令牌。"))]
-    share_sign_in: bool,
+    #[schemars(title = "Share the sign-in", extend("x-title-zh" = "共用登录", "x-help-zh" = "将用户为控制台所在集群提供的令牌发送给此集群。此集群的管理员因而可以在控制台所在集群使用该令牌。", "x-level" = "expert", "x-mutability" = "restart"))]
+    pub share_sign_in: bool,
     /// Base URL of the Prometheus API with the metrics of this cluster only. Leave empty to hide its alerts and metrics.
     #[serde(default)]
     #[schemars(regex(pattern = BASE_URL_PATTERN), length(max = 500))]
-    #[schemars(title = "Prometheus URL", extend("x-title-zh" = "Prometheus 地址", "x-help-zh" = "仅包含此集群指标的 Prometheus API 的基础 URL。留空则不显示其告警和指标。"))]
-    prometheus_url: String,
+    #[schemars(title = "Prometheus URL", extend("x-title-zh" = "Prometheus 地址", "x-help-zh" = "仅包含此集群指标的 Prometheus API 的基础 URL。留空则不显示其告警和指标。", "x-level" = "expert", "x-mutability" = "restart"))]
+    pub prometheus_url: String,
     /// Secret with a bearer token for that Prometheus in the key `token`.
     #[serde(default)]
     #[schemars(regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
-    #[schemars(title = "Prometheus token Secret", extend("x-title-zh" = "Prometheus 令牌 Secret", "x-help-zh" = "在键 token 中保存该 Prometheus Bearer 令牌的 Secret。"))]
-    prometheus_token_secret_name: String,
+    #[schemars(title = "Prometheus token Secret", extend("x-title-zh" = "Prometheus 令牌 Secret", "x-help-zh" = "在键 token 中保存该 Prometheus Bearer 令牌的 Secret。", "x-level" = "expert", "x-mutability" = "restart"))]
+    pub prometheus_token_secret_name: String,
     /// Secret with the CA certificate of that Prometheus in the key `ca.crt`.
     #[serde(default)]
     #[schemars(regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
-    #[schemars(title = "Prometheus CA Secret", extend("x-title-zh" = "Prometheus CA Secret", "x-help-zh" = "在键 ca.crt 中保存该 Prometheus CA 证书的 Secret。"))]
-    prometheus_ca_secret_name: String,
+    #[schemars(title = "Prometheus CA Secret", extend("x-title-zh" = "Prometheus CA Secret", "x-help-zh" = "在键 ca.crt 中保存该 Prometheus CA 证书的 Secret。", "x-level" = "expert", "x-mutability" = "restart"))]
+    pub prometheus_ca_secret_name: String,
 }

@@ -1,7 +1,5 @@
 //! Rules about the console's list of clusters.
 
-use serde_json::Value;
-
 use crate::rules::prelude::*;
 
 const PROMETHEUS: Text = text("{item}.prometheusUrl");
@@ -17,51 +15,48 @@ const OWN_SOURCE: Text = message!(
     text("console.prometheus.tokenSecretName")
 );
 
-pub(super) fn rules() -> Vec<Rule<Value>> {
-    vec![
-        json_rule!(RuleSpec {
-            id: "cluster-names-are-distinct",
-            allowed: "each name once, including fleet.name",
-            hint: "rename the entry; the console's own cluster needs no entry",
-            check: each_keyed(
-                "fleet.clusters",
-                ITEM_NAME,
-                &reject(ITEM_NAME)
-                    .when(&[any(&[IS_REPEATED, ITEM_NAME.equals(&text("fleet.name"))])]),
+pub(super) const RULES: &[Rule] = &[
+    Rule {
+        id: "cluster-names-are-distinct",
+        allowed: "each name once, including fleet.name",
+        hint: "rename the entry; the console's own cluster needs no entry",
+        check: each_keyed(
+            "fleet.clusters",
+            ITEM_NAME,
+            &reject(ITEM_NAME).when(&[any(&[IS_REPEATED, ITEM_NAME.equals(&text("fleet.name"))])]),
+        ),
+        sections: &[""],
+        examples: &[
+            accepted(
+                r#"{"fleet":{"clusters":[{"name":"a","apiServer":"https://a"},{"name":"b","apiServer":"https://b"}]}}"#,
             ),
-            sections: &[""],
-            examples: &[
-                accepted(
-                    r#"{"fleet":{"clusters":[{"name":"a","apiServer":"https://a"},{"name":"b","apiServer":"https://b"}]}}"#
-                ),
-                refused(
-                    r#"{"fleet":{"clusters":[{"name":"local","apiServer":"https://a"},{"name":"b","apiServer":"https://b"},{"name":"b","apiServer":"https://c"}]}}"#,
-                    &["fleet.clusters[0].name", "fleet.clusters[2].name"],
-                ),
-            ],
-        }),
-        json_rule!(RuleSpec {
-            id: "clusters-have-their-own-prometheus",
-            allowed: "another URL or token for each cluster, because queries select by namespace and would mix the clusters' data",
-            hint: "use the cluster's own Prometheus, or a proxy or tenant that returns only its series",
-            check: each_keyed(
-                "fleet.clusters",
-                SOURCE,
-                &reject(PROMETHEUS).when(&[
-                    PROMETHEUS.is_set(),
-                    any(&[IS_REPEATED, SOURCE.equals(&OWN_SOURCE)])
-                ]),
+            refused(
+                r#"{"fleet":{"clusters":[{"name":"local","apiServer":"https://a"},{"name":"b","apiServer":"https://b"},{"name":"b","apiServer":"https://c"}]}}"#,
+                &["fleet.clusters[0].name", "fleet.clusters[2].name"],
             ),
-            sections: &[""],
-            examples: &[
-                accepted(
-                    r#"{"console":{"prometheus":{"url":"http://p"}},"fleet":{"clusters":[{"name":"a","apiServer":"https://a","prometheusUrl":"http://p","prometheusTokenSecretName":"a"}]}}"#
-                ),
-                refused(
-                    r#"{"console":{"prometheus":{"url":"http://p"}},"fleet":{"clusters":[{"name":"a","apiServer":"https://a","prometheusUrl":"http://p/"}]}}"#,
-                    &["fleet.clusters[0].prometheusUrl"],
-                ),
-            ],
-        }),
-    ]
-}
+        ],
+    },
+    Rule {
+        id: "clusters-have-their-own-prometheus",
+        allowed: "another URL or token for each cluster, because queries select by namespace and would mix the clusters' data",
+        hint: "use the cluster's own Prometheus, or a proxy or tenant that returns only its series",
+        check: each_keyed(
+            "fleet.clusters",
+            SOURCE,
+            &reject(PROMETHEUS).when(&[
+                PROMETHEUS.is_set(),
+                any(&[IS_REPEATED, SOURCE.equals(&OWN_SOURCE)]),
+            ]),
+        ),
+        sections: &[""],
+        examples: &[
+            accepted(
+                r#"{"console":{"prometheus":{"url":"http://p"}},"fleet":{"clusters":[{"name":"a","apiServer":"https://a","prometheusUrl":"http://p","prometheusTokenSecretName":"a"}]}}"#,
+            ),
+            refused(
+                r#"{"console":{"prometheus":{"url":"http://p"}},"fleet":{"clusters":[{"name":"a","apiServer":"https://a","prometheusUrl":"http://p/"}]}}"#,
+                &["fleet.clusters[0].prometheusUrl"],
+            ),
+        ],
+    },
+];

@@ -1,8 +1,7 @@
 //! The values of the `midships-console` chart: the web console for releases, and the Service, Ingress and route that expose it.
 
-pub(crate) mod definition;
 pub mod features;
-pub(crate) mod fleet;
+pub mod fleet;
 mod fleet_rules;
 pub(crate) mod rules;
 
@@ -14,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::fields::defaults::{image, resources};
 use crate::fields::deployment::DeploymentPod;
 use crate::fields::network::{HOST_OR_EMPTY_PATTERN, NetworkPolicy, ServiceType};
+use crate::fields::root::CommonValues;
 use crate::fields::{
     IMAGE_REGISTRY_PATTERN, Image, NAME_OR_EMPTY_PATTERN, NAME_PATTERN, Resources,
     annotations_schema, labels_schema, reword, rolled_out,
@@ -209,6 +209,14 @@ pub struct Values {
     /// Restrict which pods can connect.
     #[schemars(title = "Network policy", extend("x-title-zh" = "网络策略", "x-help-zh" = "限制可以连接的 Pod。"))]
     pub network_policy: NetworkPolicy,
+    /// The values that every chart has.
+    #[serde(flatten)]
+    pub common: CommonValues,
+    /// Other Kubernetes clusters whose releases the console shows and operates, with each user's own token.
+    #[schemars(title = "Fleet")]
+    #[schemars(extend("x-title-zh" = "多集群", "x-help-zh" = "控制台查看和操作其 Release 的其他 Kubernetes 集群，均使用用户自己的令牌。"))]
+    #[serde(default)]
+    pub fleet: fleet::FleetSettings,
 }
 
 /// Adapts the shared fields to the console: changes roll out through its Deployment, and the NetworkPolicy has its own help.
@@ -267,10 +275,9 @@ impl Default for Values {
                 gateway_namespace: String::new(),
                 host: String::new(),
             },
-            network_policy: NetworkPolicy {
-                enabled: true,
-                clients: Vec::new(),
-            },
+            network_policy: NetworkPolicy::default(),
+            common: CommonValues::default(),
+            fleet: fleet::FleetSettings::default(),
         }
     }
 }

@@ -10,8 +10,8 @@ use crate::rules::{common, shared};
 pub(crate) const LONGEST_FULL_NAME: usize = 63;
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
-pub(crate) const RULES: &[Rule<Values>] = &[
-    shared::requests_within_limits!(
+pub(crate) const RULES: &[Rule] = &[
+    shared::requests_are_within_limits(
         &["console"],
         &[
             accepted(r#"{"console":{"resources":{"requests":{"memory":"256Mi"}}}}"#),
@@ -22,9 +22,9 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                     "console.resources.requests.memory",
                 ],
             ),
-        ]
+        ],
     ),
-    rule!(RuleSpec {
+    Rule {
         sections: &["commonLabels", "console.pod.labels"],
         examples: &[
             accepted(r#"{"commonLabels":{"team":"platform"}}"#),
@@ -37,8 +37,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ..common::LABELS_ARE_NOT_OWNED
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         sections: &[
             "commonAnnotations",
             "console.pod.annotations",
@@ -52,12 +52,12 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ..common::ANNOTATIONS_ARE_NOT_HOOKS
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "names-fit",
         allowed: "a full name of at most 63 characters",
         hint: "choose a shorter release name; the suffix -midships-console is omitted if the name already contains midships-console",
-        check: common::name_fits!(full_name(CHART), LONGEST_FULL_NAME),
+        check: common::name_fits!(FULL_NAME, LONGEST_FULL_NAME),
         sections: &[""],
         examples: &[
             named("forty-six-characters-and-no-more-of-them-46-ok", "{}", &[]),
@@ -72,7 +72,7 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &[],
             ),
         ],
-    }),
+    },
     text_is_printable(&[
         accepted(r#"{"commonAnnotations":{"a":"订单\n\tb\\u0085"}}"#),
         refused(
@@ -84,7 +84,7 @@ pub(crate) const RULES: &[Rule<Values>] = &[
 
 impl ChartValues for Values {
     const CHART: &'static str = CHART;
-    const RULES: &'static [Rule<Self>] = RULES;
+    const RULES: &'static [&'static [Rule]] = &[RULES, super::fleet_rules::RULES];
 }
 
 #[cfg(test)]

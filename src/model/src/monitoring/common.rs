@@ -52,6 +52,14 @@ pub struct CommonThresholds {
     #[schemars(title = "Backup age", range(min = 1, max = 9000))]
     #[schemars(extend("x-unit" = "h", "x-title-zh" = "备份间隔", "x-help-zh" = "距上次成功备份的时间。须大于备份计划的间隔。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub backup_age_hours: u32,
+    /// Remaining validity of the TLS certificate below which a warning fires. Keep it shorter than the issuer's renewal period.
+    #[schemars(title = "Certificate warning", range(min = 1, max = 9000))]
+    #[schemars(extend("x-unit" = "h", "x-title-zh" = "证书到期警告", "x-help-zh" = "TLS 证书剩余有效期低于此值时发出警告。应短于签发方提前续期的时间。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
+    pub certificate_warning_hours: u32,
+    /// Remaining validity of the TLS certificate below which a critical alert fires. With 0, it fires once the certificate has expired.
+    #[schemars(title = "Certificate critical alert", range(min = 0, max = 9000))]
+    #[schemars(extend("x-unit" = "h", "x-title-zh" = "证书到期严重告警", "x-help-zh" = "TLS 证书剩余有效期低于此值时发出严重告警。设为 0 则在证书过期后才告警。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
+    pub certificate_critical_hours: u32,
 }
 
 impl Default for CommonThresholds {
@@ -60,6 +68,8 @@ impl Default for CommonThresholds {
             memory_percent: 90,
             volume_percent: 80,
             backup_age_hours: 26,
+            certificate_warning_hours: 14 * 24,
+            certificate_critical_hours: 24,
         }
     }
 }

@@ -38,7 +38,7 @@ pub struct KeyMetric {
 /// The alerts and dashboard panels of a chart's product, if the chart runs servers.
 #[must_use]
 pub fn catalog_of(chart: &str) -> Option<&'static MonitoringCatalog> {
-    Some(crate::definitions::servers(chart)?.catalog)
+    Some(crate::charts::servers(chart)?.catalog)
 }
 
 /// The key metrics of one release. The namespace and the name match literally, whatever they contain.

@@ -22,7 +22,7 @@ const INTERVAL: Int = int("metrics.serviceMonitor.intervalSeconds");
 
 /// Requires metrics when alerts are enabled. Without metrics, every server would be reported as
 /// down.
-pub(crate) const NEED_METRICS: RuleSpec = RuleSpec {
+pub(crate) const NEED_METRICS: Rule = Rule {
     id: "alerts-need-metrics",
     allowed: "true only while metrics.enabled is true",
     hint: "set metrics.enabled to true, or alerts.enabled to false",
@@ -41,7 +41,7 @@ pub(crate) const NEED_METRICS: RuleSpec = RuleSpec {
 
 /// Limits the scrape interval when alerts are enabled. Rate queries need two samples in five
 /// minutes, and a server without a recent sample counts as down.
-pub(crate) const NEED_RECENT_SAMPLES: RuleSpec = RuleSpec {
+pub(crate) const NEED_RECENT_SAMPLES: Rule = Rule {
     id: "alerts-need-recent-samples",
     allowed: "at most 120 while alerts.enabled is true",
     hint: "shorten the scrape interval",
@@ -60,19 +60,16 @@ pub(crate) const NEED_RECENT_SAMPLES: RuleSpec = RuleSpec {
     ],
 };
 
-pub(crate) const LABELS_ARE_FREE: RuleSpec = RuleSpec {
+pub(crate) const LABELS_ARE_FREE: Rule = Rule {
     id: "alert-labels-are-not-reserved",
-    allowed: static_str!(ConstStringBuilder::listing(
-        "names other than ",
-        RESERVED_LABELS,
-        ", "
-    )),
+    allowed: "names other than ",
     hint: "rename the label; use alerts.severities to change a severity, and \
                alerts.resourceLabels to match the ruleSelector of Prometheus",
     check: each_entry(
         "alerts.labels",
         &report("{entry}", literal("a reserved label")).when(&[KEY.is_in(RESERVED_LABELS)]),
-    ),
+    )
+    .listing(RESERVED_LABELS),
     sections: &[""],
     examples: &[
         accepted(r#"{"metrics":{"enabled":true},"alerts":{"enabled":true,"labels":{"team":"a"}}}"#),

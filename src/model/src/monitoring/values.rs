@@ -83,6 +83,18 @@ pub struct Alerts<T> {
     #[schemars(title = "Webhook")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Webhook", "x-help-zh" = "将告警发送到告警平台。"))]
     pub webhook: Webhook,
+    /// Delivery to a DingTalk custom robot.
+    #[schemars(title = "DingTalk robot")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "钉钉机器人", "x-help-zh" = "将告警发送到钉钉自定义机器人。"))]
+    pub ding_talk: ChatBotReceiver,
+    /// Delivery to a Feishu or Lark custom bot.
+    #[schemars(title = "Feishu robot")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "飞书机器人", "x-help-zh" = "将告警发送到飞书或 Lark 自定义机器人。"))]
+    pub feishu: ChatBotReceiver,
+    /// Delivery to a WeCom group robot.
+    #[schemars(title = "WeCom robot")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "企业微信机器人", "x-help-zh" = "将告警发送到企业微信群机器人。"))]
+    pub we_com: ChatBotReceiver,
 }
 
 impl<T: Default> Default for Alerts<T> {
@@ -99,6 +111,9 @@ impl<T: Default> Default for Alerts<T> {
             durations: BTreeMap::new(),
             thresholds: T::default(),
             webhook: Webhook::default(),
+            ding_talk: ChatBotReceiver::default(),
+            feishu: ChatBotReceiver::default(),
+            we_com: ChatBotReceiver::default(),
         }
     }
 }
@@ -190,35 +205,18 @@ fn durations_schema<T: FamilyThresholds>(_: &mut SchemaGenerator) -> Schema {
     })
 }
 
-/// Fields of `alerts`.
-#[derive(Default, JsonSchema, Serialize)]
+/// A chat bot that receives alerts.
+#[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct ChatBotFields {
-    /// Delivery to a DingTalk custom robot.
-    #[schemars(title = "DingTalk robot")]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "钉钉机器人", "x-help-zh" = "将告警发送到钉钉自定义机器人。"))]
-    ding_talk: ChatBotReceiver,
-    /// Delivery to a Feishu or Lark custom bot.
-    #[schemars(title = "Feishu robot")]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "飞书机器人", "x-help-zh" = "将告警发送到飞书或 Lark 自定义机器人。"))]
-    feishu: ChatBotReceiver,
-    /// Delivery to a WeCom group robot.
-    #[schemars(title = "WeCom robot")]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "企业微信机器人", "x-help-zh" = "将告警发送到企业微信群机器人。"))]
-    we_com: ChatBotReceiver,
-}
-
-#[derive(JsonSchema, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct ChatBotReceiver {
+pub struct ChatBotReceiver {
     /// Send this release's alerts to the robot. Requires Alertmanager 0.32 or later. Use the keyword `midships`, not a signature.
     #[schemars(title = "Enable robot")]
     #[schemars(extend("x-title-zh" = "启用机器人", "x-help-zh" = "将此 Release 的告警发送到该机器人。需要 Alertmanager 0.32 或更高版本。安全设置请使用关键词 midships，不支持加签。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    enabled: bool,
+    pub enabled: bool,
     /// Name of the existing Secret that holds the robot's webhook URL, including its token.
     #[schemars(title = "URL Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-required" = true, "x-widget" = "secret", "x-title-zh" = "URL Secret", "x-help-zh" = "存有机器人 Webhook URL（含令牌）的 Secret 的名称。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    secret_name: String,
+    pub secret_name: String,
     /// Key of the URL in the Secret.
     #[schemars(
         title = "Secret key",
@@ -226,11 +224,11 @@ struct ChatBotReceiver {
         length(max = 253)
     )]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Secret 键", "x-help-zh" = "URL 在 Secret 中的键。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    secret_key: String,
+    pub secret_key: String,
     /// Lowest severity that is sent.
     #[schemars(title = "Minimum severity")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "最低严重级别", "x-help-zh" = "只发送不低于此级别的告警。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    minimum_severity: Severity,
+    pub minimum_severity: Severity,
 }
 
 impl Default for ChatBotReceiver {
@@ -240,29 +238,6 @@ impl Default for ChatBotReceiver {
             secret_name: String::new(),
             secret_key: "url".to_owned(),
             minimum_severity: Severity::Warning,
-        }
-    }
-}
-
-/// Fields of `alerts.thresholds`.
-#[derive(JsonSchema, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct CertificateThresholds {
-    /// Remaining validity of the TLS certificate below which a warning fires. Keep it shorter than the issuer's renewal period.
-    #[schemars(title = "Certificate warning", range(min = 1, max = 9000))]
-    #[schemars(extend("x-unit" = "h", "x-title-zh" = "证书到期警告", "x-help-zh" = "TLS 证书剩余有效期低于此值时发出警告。应短于签发方提前续期的时间。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    certificate_warning_hours: u32,
-    /// Remaining validity of the TLS certificate below which a critical alert fires. With 0, it fires once the certificate has expired.
-    #[schemars(title = "Certificate critical alert", range(min = 0, max = 9000))]
-    #[schemars(extend("x-unit" = "h", "x-title-zh" = "证书到期严重告警", "x-help-zh" = "TLS 证书剩余有效期低于此值时发出严重告警。设为 0 则在证书过期后才告警。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    certificate_critical_hours: u32,
-}
-
-impl Default for CertificateThresholds {
-    fn default() -> Self {
-        Self {
-            certificate_warning_hours: 14 * 24,
-            certificate_critical_hours: 24,
         }
     }
 }

@@ -1,7 +1,6 @@
 //! The values of the `nfs-storage` chart: an NFS export, a StorageClass for it, and the provisioner that creates a directory for each PVC
 //! (`nfs-subdir-external-provisioner` from kubernetes-sigs).
 
-pub(crate) mod definition;
 pub(crate) mod rules;
 
 use std::collections::BTreeMap;
@@ -11,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::fields::defaults::{image, resources};
 use crate::fields::deployment::DeploymentPod;
+use crate::fields::root::CommonValues;
 use crate::fields::{
     IMAGE_REGISTRY_PATTERN, Image, NAME_OR_EMPTY_PATTERN, NAME_PATTERN, Resources,
     annotations_schema, labels_schema, rolled_out,
@@ -158,6 +158,11 @@ pub struct NetworkPolicy {
     #[schemars(title = "Enable network policy")]
     #[schemars(extend("x-title-zh" = "启用网络策略", "x-help-zh" = "是否创建网络策略。启用后任何 Pod 都不能连接供应程序，它也不监听端口。卷由节点挂载，不受网络策略限制。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub enabled: bool,
+    /// Egress rules, for namespaces that deny egress by default.
+    #[schemars(title = "Egress")]
+    #[schemars(extend("x-title-zh" = "出站规则", "x-help-zh" = "出站规则，用于默认拒绝出站流量的命名空间。"))]
+    #[serde(default)]
+    pub egress: crate::fields::network::Egress,
 }
 
 /// Values of the `nfs-storage` chart.
@@ -197,6 +202,9 @@ pub struct Values {
     /// Restrict connections to the provisioner.
     #[schemars(title = "Network policy", extend("x-title-zh" = "网络策略", "x-help-zh" = "限制对供应程序的连接。"))]
     pub network_policy: NetworkPolicy,
+    /// The values that every chart has.
+    #[serde(flatten)]
+    pub common: CommonValues,
 }
 
 impl Default for Values {
@@ -229,7 +237,11 @@ impl Default for Values {
                 resources: resources("10m", "32Mi", "128Mi"),
                 pod: DeploymentPod::default(),
             },
-            network_policy: NetworkPolicy { enabled: true },
+            network_policy: NetworkPolicy {
+                enabled: true,
+                egress: crate::fields::network::Egress::default(),
+            },
+            common: CommonValues::default(),
         }
     }
 }

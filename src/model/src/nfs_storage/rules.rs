@@ -28,15 +28,15 @@ const ON_DELETE: Text = text("storageClass.onDelete");
 const RECLAIMS: Bool = text("storageClass.reclaimPolicy").is("Delete");
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
-pub(crate) const RULES: &[Rule<Values>] = &[
-    rule!(RuleSpec {
+pub(crate) const RULES: &[Rule] = &[
+    Rule {
         id: "mount-options-are-distinct",
         allowed: "each option once",
         hint: "remove the duplicate option",
         check: each_keyed(
             "nfs.mountOptions",
             ITEM.before(&literal("=")),
-            &reject(ITEM).when(&[IS_REPEATED]).because(&["{first}"])
+            &reject(ITEM).when(&[IS_REPEATED]).because(&["{first}"]),
         ),
         sections: &[""],
         examples: &[
@@ -48,8 +48,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["nfs.mountOptions[2]"],
             ),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "nested-directories-are-not-deleted",
         allowed: "a pattern without slashes while storageClass.onDelete is Delete",
         hint: "remove the slashes from storageClass.pathPattern, or set storageClass.onDelete to Retain; with a nested path the provisioner deletes the wrong directory",
@@ -57,7 +57,7 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             .when(&[
                 RECLAIMS,
                 ON_DELETE.is("Delete"),
-                PATH_PATTERN.contains(&["/"])
+                PATH_PATTERN.contains(&["/"]),
             ])
             .because(&["storageClass.onDelete", "storageClass.reclaimPolicy"]),
         sections: &[""],
@@ -78,8 +78,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["storageClass.pathPattern"],
             ),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "archives-have-names-of-their-own",
         allowed: "an empty pattern while storageClass.onDelete is Archive",
         hint: "clear storageClass.pathPattern, or set storageClass.onDelete to Retain; archiving a recreated PVC would collide with its earlier archive",
@@ -98,8 +98,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["storageClass.pathPattern"],
             ),
         ],
-    }),
-    shared::requests_within_limits!(
+    },
+    shared::requests_are_within_limits(
         &["provisioner"],
         &[
             accepted(with_server!(
@@ -114,9 +114,9 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                     "provisioner.resources.requests.memory",
                 ],
             ),
-        ]
+        ],
     ),
-    rule!(RuleSpec {
+    Rule {
         sections: &["commonLabels", "provisioner.pod.labels"],
         examples: &[
             accepted(with_server!(r#""commonLabels":{"team":"storage"}"#)),
@@ -131,8 +131,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ..common::LABELS_ARE_NOT_OWNED
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         sections: &["commonAnnotations", "provisioner.pod.annotations"],
         examples: &[
             accepted(with_server!(
@@ -144,12 +144,12 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ..common::ANNOTATIONS_ARE_NOT_HOOKS
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "names-fit",
         allowed: "a full name of at most 63 characters",
         hint: "choose a shorter release name; the suffix -nfs-storage is omitted if the name already contains nfs-storage",
-        check: common::name_fits!(full_name(CHART), LONGEST_FULL_NAME),
+        check: common::name_fits!(FULL_NAME, LONGEST_FULL_NAME),
         sections: &[""],
         examples: &[
             named(
@@ -168,7 +168,7 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &[],
             ),
         ],
-    }),
+    },
     text_is_printable(&[
         accepted(with_server!(
             r#""commonAnnotations":{"a":"订单\n\tb\\u0085"}"#
@@ -182,7 +182,7 @@ pub(crate) const RULES: &[Rule<Values>] = &[
 
 impl ChartValues for Values {
     const CHART: &'static str = CHART;
-    const RULES: &'static [Rule<Self>] = RULES;
+    const RULES: &'static [&'static [Rule]] = &[RULES];
 }
 
 #[cfg(test)]

@@ -1,20 +1,10 @@
-//! The definition of the `rabbitmq` chart: the fields outside its values struct, their rules, and
-//! the server details that shared code needs.
+//! The server details of the `rabbitmq` chart that shared code needs.
 
-use serde_json::Value;
-
-use super::topology::TopologyFields;
-use super::values::CHART;
-use crate::definition::{ChartDefinition, ProductFacts, ServerDefinition, server_extensions};
-use crate::fields::claims::PvcFields;
-use crate::fields::pod::{EnvironmentSources, ReadinessProbeFields};
-use crate::fields::servers::{
-    ConnectionSecretUserField, LogFilesTopLevelField, ServerChartTopLevelFields,
-};
+use crate::definition::{ProductFacts, ServerDefinition};
 use crate::monitoring::forecast::VolumeForecastWindows;
 use crate::rules::prelude::*;
 use crate::rules::servers::{
-    CONNECTION_USER, IS_EMPTY_DIR, IS_FULL_NAME, ISSUER_KIND_EXISTS, SERVER_ENV_FROM,
+    CONNECTION_USER, ENV_FROM_HAS_ONE_SOURCE, IS_EMPTY_DIR, IS_FULL_NAME, ISSUER_KIND_EXISTS,
     SERVICE_ACCOUNT_IS_FREE, connection_user_is_declared, is_owned, service_names_are_free,
     stop_keeps_data,
 };
@@ -22,45 +12,27 @@ use crate::tls_change;
 use crate::view::ReleaseValues;
 use crate::zones::QuorumMembers;
 
-pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
-    name: CHART,
-    extensions: || {
-        server_extensions()
-            .add::<ServerChartTopLevelFields>(&[""])
-            .add::<LogFilesTopLevelField>(&[""])
-            .add::<ConnectionSecretUserField>(&["connectionSecret"])
-            .add::<PvcFields>(&["persistence.storage"])
-            .add::<TopologyFields>(&["topology"])
-            .pods(&["server.pod"])
-            .add::<EnvironmentSources>(&["server.pod"])
-            // There is no liveness probe, which would kill a node that is waiting for its peers.
-            .add::<ReadinessProbeFields>(&["server.pod"])
-            .resources(&["server", "agent"])
-    },
-    rules: || {
-        vec![
-            service_names_are_free!("Client", IS_OWN_SERVICE),
-            SERVER_ENV_FROM,
-            SERVICE_ACCOUNT_IS_FREE,
-            ISSUER_KIND_EXISTS,
-            CONNECTION_USER_IS_DECLARED,
-            STOP_KEEPS_DATA,
-        ]
-    },
-    servers: Some(ServerDefinition {
-        service_roles: &[["Client", "Any ready server.", "任意就绪的服务器"]],
-        catalog: &crate::monitoring::rabbitmq::CATALOG,
-        quorum: Some(QuorumMembers {
-            field: "replicas",
-            component: Some("server"),
-        }),
-        assess: |old, new, assessment| tls_change::assess(old, new, false, assessment),
-        restart_refusal,
-        single_copy_storage: |values| {
-            (values.replicas() == Some(1)).then_some("persistence.storage")
-        },
-        product: &PRODUCT,
+/// The rules about Services, accounts, certificates and stops.
+pub(super) const RULES: &[Rule] = &[
+    service_names_are_free!("Client", IS_OWN_SERVICE),
+    ENV_FROM_HAS_ONE_SOURCE,
+    SERVICE_ACCOUNT_IS_FREE,
+    ISSUER_KIND_EXISTS,
+    CONNECTION_USER_IS_DECLARED,
+    STOP_KEEPS_DATA,
+];
+
+pub(crate) const SERVERS: ServerDefinition = ServerDefinition {
+    service_roles: &[["Client", "Any ready server.", "任意就绪的服务器"]],
+    catalog: &crate::monitoring::rabbitmq::CATALOG,
+    quorum: Some(QuorumMembers {
+        field: "replicas",
+        component: Some("server"),
     }),
+    assess: |old, new, assessment| tls_change::assess(old, new, false, assessment),
+    restart_refusal,
+    single_copy_storage: |values| (values.replicas() == Some(1)).then_some("persistence.storage"),
+    product: &PRODUCT,
 };
 
 const PRODUCT: ProductFacts = ProductFacts {
@@ -71,7 +43,6 @@ const PRODUCT: ProductFacts = ProductFacts {
         window_hours: 1,
         horizon_hours: 24,
     },
-    probes_changed_in: &[4],
     is_in_memory: false,
     translates_booleans: false,
     has_queue_leaders: true,
@@ -91,7 +62,7 @@ const IS_OWN_SERVICE: Bool = any(&[
     is_owned!(ITEM_NAME, &["metrics", "nodes", "outside"]),
 ]);
 
-const STOP_KEEPS_DATA: Rule<Value> = stop_keeps_data!(
+const STOP_KEEPS_DATA: Rule = stop_keeps_data!(
     IS_EMPTY_DIR,
     &["persistence.storage.mode"],
     r#""replicas":1,"persistence":{"storage":{"mode":"EmptyDir"}}"#
@@ -114,7 +85,7 @@ const IS_USER: Bool = all(&[
     PERMITTED_USERS.contains(&CONNECTION_USER),
 ]);
 
-const CONNECTION_USER_IS_DECLARED: Rule<Value> = connection_user_is_declared!(
+const CONNECTION_USER_IS_DECLARED: Rule = connection_user_is_declared!(
     "a name in topology.users that has a password and an entry in topology.permissions",
     IS_USER,
     r#""topology":{"users":[{"name":"a","secretName":"a"},{"name":"b","secretName":"b"}],"permissions":[{"user":"a"}]}"#

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::fields::NAME_OR_EMPTY_PATTERN;
+use crate::fields::certificates::CertificateIssuance;
 use crate::redis::authentication::{PASSWORD_KEY, SECRET_KEY_PATTERN};
 
 /// The internal administrator that hook Jobs, the agent and the console use.
@@ -111,4 +112,7 @@ pub struct Tls {
     #[schemars(title = "Inter-node TLS")]
     #[schemars(extend("x-title-zh" = "节点间 TLS", "x-help-zh" = "使用双向 TLS 加密节点间流量。Secret 须包含 ca.crt，且证书须可用于服务端和客户端认证。", "x-level" = "advanced", "x-mutability" = "while-stopped", "x-since" = "0.2.0"))]
     pub inter_node: bool,
+    /// The certificate that cert-manager issues.
+    #[serde(flatten)]
+    pub issuance: CertificateIssuance,
 }

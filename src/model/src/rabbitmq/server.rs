@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use super::configuration::KEY_PATTERN;
 use super::topology::password_key;
+use crate::fields::claims::PvcFields;
 use crate::fields::configuration::ConfigurationValue;
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::network::HOST_OR_EMPTY_PATTERN;
@@ -154,6 +155,9 @@ pub struct Volume {
     #[schemars(title = "PVC retention on uninstall")]
     #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "卸载时的 PVC 保留策略", "x-help-zh" = "卸载 Release 时是否保留 PVC（whenDeleted）。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub on_uninstall: PvcRetention,
+    /// The metadata of the PVCs, and their replacement.
+    #[serde(flatten)]
+    pub claims: PvcFields,
 }
 
 fn without_host_path(schema: &mut Schema) {

@@ -87,6 +87,11 @@ pub struct Topology {
     #[schemars(title = "Definitions file")]
     #[schemars(extend("x-title-zh" = "定义文件", "x-help-zh" = "rabbitmqctl export_definitions 格式的文件。内容变化后，升级时会将其导入。"))]
     pub definitions: DefinitionsFile,
+    /// Allow a new default queue type in a virtual host that has queues of the old one. Their clients must set `x-queue-type`.
+    #[schemars(title = "Allow a new default queue type")]
+    #[schemars(extend("x-title-zh" = "允许更改默认队列类型", "x-help-zh" = "虚拟主机中仍有旧默认类型的队列时，也允许更改默认队列类型。这些队列的客户端必须设置 x-queue-type。", "x-level" = "expert", "x-mutability" = "online", "x-since" = "0.6.0"))]
+    #[serde(default)]
+    pub allow_default_queue_type_change: bool,
 }
 
 /// The type of a queue.
@@ -780,14 +785,4 @@ impl Default for DefinitionsFile {
             key: "definitions.json".to_owned(),
         }
     }
-}
-
-/// Fields of `topology` in the RabbitMQ chart.
-#[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct TopologyFields {
-    /// Allow a new default queue type in a virtual host that has queues of the old one. Their clients must set `x-queue-type`.
-    #[schemars(title = "Allow a new default queue type")]
-    #[schemars(extend("x-title-zh" = "允许更改默认队列类型", "x-help-zh" = "虚拟主机中仍有旧默认类型的队列时，也允许更改默认队列类型。这些队列的客户端必须设置 x-queue-type。", "x-level" = "expert", "x-mutability" = "online", "x-since" = "0.6.0"))]
-    pub allow_default_queue_type_change: bool,
 }

@@ -14,11 +14,14 @@ use super::small_node;
 use super::topology::Topology;
 use super::version::Version;
 use crate::backup::{Backup, Restore};
+use crate::fields::claims::PvcFields;
 use crate::fields::defaults::{hook, resources};
 use crate::fields::hook::HookJobSettings;
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::network::NetworkPolicy;
+use crate::fields::pod::Probes;
 use crate::fields::self_healing::SelfHealing;
+use crate::fields::servers::{LogFiles, ServerChartValues};
 use crate::fields::{
     AccessMode, ByteQuantity, IMAGE_REGISTRY_PATTERN, NAME_PATTERN, PodSettings, PullPolicy,
     PvcRetention, StorageMode, annotations_schema, labels_schema, restarts, reword,
@@ -181,6 +184,14 @@ pub struct Values {
     #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
     #[schemars(transform = restart_for_image)]
     pub hook: HookJobSettings,
+    /// The values that every chart with servers has.
+    #[serde(flatten)]
+    pub shared: ServerChartValues,
+    /// A copy of the server log on the data volume, which outlives the pod.
+    #[schemars(title = "Log files")]
+    #[schemars(extend("x-title-zh" = "日志文件", "x-help-zh" = "在数据卷上保留一份服务器日志，Pod 删除后仍然存在。"))]
+    #[serde(default)]
+    pub log_files: LogFiles,
 }
 
 /// Marks the `hook` fields as needing no restart, except for `hook.image`: the server pods run their agent container from that image.
@@ -253,7 +264,14 @@ impl Default for Values {
                     pull_policy: PullPolicy::IfNotPresent,
                 },
                 resources: resources("250m", "512Mi", "1Gi"),
-                pod: PodSettings::default(),
+                // A liveness probe would kill a node that is waiting for its peers.
+                pod: PodSettings {
+                    probes: Probes {
+                        liveness_probe: None,
+                        ..Probes::default()
+                    },
+                    ..PodSettings::default()
+                },
             },
             persistence: Persistence {
                 storage: Volume {
@@ -263,6 +281,7 @@ impl Default for Values {
                     access_mode: AccessMode::ReadWriteOnce,
                     on_scale_in: PvcRetention::Retain,
                     on_uninstall: PvcRetention::Retain,
+                    claims: PvcFields::default(),
                 },
             },
             tuning: Tuning {
@@ -287,10 +306,7 @@ impl Default for Values {
             },
             scale_in: ScaleIn::default(),
             recovery: ForcedRecovery::default(),
-            network_policy: NetworkPolicy {
-                enabled: true,
-                clients: Vec::new(),
-            },
+            network_policy: NetworkPolicy::default(),
             outside: ExternalAccess::default(),
             management: Management::default(),
             ingress: Ingress::default(),
@@ -313,6 +329,8 @@ impl Default for Values {
                 resources: resources("10m", "16Mi", "64Mi"),
             },
             hook: hook(),
+            shared: ServerChartValues::default(),
+            log_files: LogFiles::default(),
         }
     }
 }

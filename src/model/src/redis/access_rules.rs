@@ -27,14 +27,15 @@ const OPTIONAL_COMMANDS: &[&str] = &[
     "SWAPDB",
 ];
 
-pub(crate) const DISABLED_COMMANDS_ARE_OPTIONAL: RuleSpec = RuleSpec {
+pub(crate) const DISABLED_COMMANDS_ARE_OPTIONAL: Rule = Rule {
     id: "disabled-commands-are-optional",
-    allowed: static_str!(ConstStringBuilder::listing("", OPTIONAL_COMMANDS, ", ")),
+    allowed: "",
     hint: "replication or the hook Jobs may need other commands; deny them to applications in the rules of authentication.users",
     check: each(
         "tuning.disabledCommands",
         &reject(ITEM).when(&[ITEM.uppercase().is_in(OPTIONAL_COMMANDS).not()]),
-    ),
+    )
+    .listing(OPTIONAL_COMMANDS),
     sections: &[""],
     examples: &[
         accepted(r#"{"tuning":{"disabledCommands":["FLUSHALL","keys"]}}"#),
@@ -45,7 +46,7 @@ pub(crate) const DISABLED_COMMANDS_ARE_OPTIONAL: RuleSpec = RuleSpec {
     ],
 };
 
-pub(crate) const BUNDLED_MODULES_EXIST: RuleSpec = RuleSpec {
+pub(crate) const BUNDLED_MODULES_EXIST: Rule = Rule {
     id: "bundled-modules-exist",
     allowed: "Enabled only on Redis 8.0 or newer",
     hint: "set tuning.bundledModules to Auto, and list the modules of a custom image in tuning.modules",
@@ -72,7 +73,7 @@ pub(crate) const BUNDLED_MODULES_EXIST: RuleSpec = RuleSpec {
 const PASSWORD_RULES: &[&str] = &[" >", " <", " #", " !", " nopass ", " resetpass ", " reset "];
 const USER_RULES: Text = message!(" {} ", text("{item}.rules").lowercase());
 
-pub(crate) const USERS_ARE_VALID: RuleSpec = RuleSpec {
+pub(crate) const USERS_ARE_VALID: Rule = Rule {
     id: "acl-users-are-valid",
     allowed: "unique names other than default, rules without passwords, and version 6.0 or newer",
     hint: "keep passwords in the Secret, and configure the default user with authentication.source",

@@ -51,6 +51,11 @@ pub struct Authentication {
     #[schemars(title = "ACL users", length(max = 64))]
     #[schemars(extend("x-title-zh" = "ACL 用户", "x-help-zh" = "附加的 ACL 用户，密码来自 Secret（6.0 或更高版本）。更改密码无需重启。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub users: Vec<User>,
+    /// A Secret that the pods mount whole. Users with this `secretName` are added, changed and removed without a restart.
+    #[schemars(title = "Shared Secret of ACL users", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "ACL 用户共用的 Secret", "x-help-zh" = "Pod 完整挂载的 Secret。secretName 为该 Secret 的用户，添加、修改和删除均无需重启。", "x-level" = "advanced", "x-since" = "0.3.0", "x-mutability" = "restart"))]
+    #[serde(default)]
+    pub users_secret_name: String,
 }
 
 /// An ACL user.
@@ -91,17 +96,7 @@ impl Default for Authentication {
             secret_name: String::new(),
             secret_key: PASSWORD_KEY.to_owned(),
             users: Vec::new(),
+            users_secret_name: String::new(),
         }
     }
-}
-
-/// Fields of `authentication` in the Redis charts.
-#[derive(Default, JsonSchema, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-#[schemars(extend("x-mutability-of" = "users"))]
-pub(crate) struct SharedUserFields {
-    /// A Secret that the pods mount whole. Users with this `secretName` are added, changed and removed without a restart.
-    #[schemars(title = "Shared Secret of ACL users", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
-    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "ACL 用户共用的 Secret", "x-help-zh" = "Pod 完整挂载的 Secret。secretName 为该 Secret 的用户，添加、修改和删除均无需重启。", "x-level" = "advanced", "x-since" = "0.3.0"))]
-    users_secret_name: String,
 }

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::features::VERSION;
 use super::version::Version;
 use crate::backup::Backup;
+use crate::backup::continuous::ContinuousBackupSettings;
 use crate::backup::rules::with_destination;
 use crate::fields::self_healing::SCHEDULE_PATTERN;
 use crate::rules::prelude::*;
@@ -47,6 +48,10 @@ pub struct RedisBackup {
     #[schemars(extend("x-title-zh" = "恢复演练", "x-help-zh" = "定期验证最新的备份可以恢复。"))]
     #[schemars(extend("x-visible-if" = ".enabled == true"))]
     pub drill: RestoreDrill,
+    /// Records every write in the backup destination, so that you can restore the data of any moment.
+    #[schemars(title = "Point-in-time recovery")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "时间点恢复", "x-help-zh" = "将每次写入记录到备份存储中，以便恢复任意时刻的数据。"))]
+    pub continuous: ContinuousBackupSettings,
 }
 
 /// The `backup` section of the Cluster chart.
@@ -67,9 +72,13 @@ pub struct ClusterBackup {
     #[schemars(extend("x-title-zh" = "最长写暂停", "x-help-zh" = "最多暂停写入这么久，使所有分片的快照处于同一时刻（6.2 或更高版本）。0 表示不暂停。"))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-unit" = "ms", "x-level" = "advanced", "x-mutability" = "online"))]
     pub write_pause_milliseconds: u32,
+    /// Records every write in the backup destination, so that you can restore the data of any moment.
+    #[schemars(title = "Point-in-time recovery")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "时间点恢复", "x-help-zh" = "将每次写入记录到备份存储中，以便恢复任意时刻的数据。"))]
+    pub continuous: ContinuousBackupSettings,
 }
 
-pub(crate) const DRILL_CAN_DECRYPT: RuleSpec = RuleSpec {
+pub(crate) const DRILL_CAN_DECRYPT: Rule = Rule {
     id: "drill-can-decrypt",
     allowed: "a Secret name when backups are encrypted and the drill is enabled",
     hint: "name the Secret with the age private key, or set backup.drill.enabled to false",
@@ -99,7 +108,7 @@ const JOB_MEMORY: Int = text("hook.resources.limits.memory").mebibytes();
 
 /// Allows pausing writes during a backup only if the version has `CLIENT PAUSE WRITE`, and the Job has enough memory for one upload buffer
 /// per shard.
-pub(crate) const WRITE_PAUSE_IS_POSSIBLE: RuleSpec = RuleSpec {
+pub(crate) const WRITE_PAUSE_IS_POSSIBLE: Rule = Rule {
     id: "write-pause-is-possible",
     allowed: "0, unless the version is 6.2 or later and hook Jobs may use 48Mi plus 8Mi per shard",
     hint: "set it to 0, choose a later version, or raise hook.resources.limits.memory",

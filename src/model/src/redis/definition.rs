@@ -1,59 +1,39 @@
-//! The definition of the `redis` chart: the fields outside its values struct, their rules, and the server details that shared code needs.
-//! The other Redis charts build on it.
+//! The server details of the `redis` chart that shared code needs.
 
-use serde_json::Value;
-
-use super::CHART;
-use super::authentication::SharedUserFields;
-use super::server::InPlaceResizeFields;
-use super::version::{StreamBugField, Version};
-use crate::backup::continuous::ContinuousBackupFields;
+use super::version::Version;
 use crate::backup::rules::with_destination;
-use crate::definition::{ChartDefinition, ProductFacts, ServerDefinition, server_extensions};
-use crate::extension::ValuesExtensions;
-use crate::fields::claims::PvcFields;
-use crate::fields::pod::{EnvironmentSources, LivenessProbeFields, ReadinessProbeFields};
-use crate::fields::servers::{
-    ConnectionSecretUserField, LogFilesTopLevelField, ServerChartTopLevelFields,
-};
+use crate::definition::{ProductFacts, ServerDefinition};
 use crate::monitoring::forecast::VolumeForecastWindows;
 use crate::rules::prelude::*;
 use crate::rules::servers::{
-    CONNECTION_USER, IS_EMPTY_DIR, IS_FULL_NAME, ISSUER_KIND_EXISTS, SERVER_ENV_FROM,
+    CONNECTION_USER, ENV_FROM_HAS_ONE_SOURCE, IS_EMPTY_DIR, IS_FULL_NAME, ISSUER_KIND_EXISTS,
     SERVICE_ACCOUNT_IS_FREE, connection_user_is_declared, is_owned, service_names_are_free,
     stop_keeps_data,
 };
 use crate::tls_change;
 use crate::view::ReleaseValues;
 
-pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
-    name: CHART,
-    extensions: || {
-        family_extensions(server_extensions(), &["server.pod", "haproxy.pod"])
-            .resources(&["haproxy"])
-    },
-    rules: || {
-        family_rules(
-            vec![service_names_are_free!("Master", IS_OWN_SERVICE)],
-            STOP_KEEPS_DATA,
-        )
-    },
-    servers: Some(ServerDefinition {
-        service_roles: &[
-            ["Master", "The server.", "该服务器"],
-            [
-                "Replicas",
-                "The same server, for clients with a separate read address.",
-                "同一服务器，供使用独立读地址的客户端",
-            ],
+/// The rules about Services, accounts, certificates and stops.
+pub(super) const RULES: &[Rule] = &[
+    service_names_are_free!("Master", IS_OWN_SERVICE),
+    STOP_KEEPS_DATA,
+];
+
+pub(crate) const SERVERS: ServerDefinition = ServerDefinition {
+    service_roles: &[
+        ["Master", "The server.", "该服务器"],
+        [
+            "Replicas",
+            "The same server, for clients with a separate read address.",
+            "同一服务器，供使用独立读地址的客户端",
         ],
-        catalog: &crate::monitoring::redis::CATALOG,
-        quorum: None,
-        assess: |old, new, assessment| tls_change::assess(old, new, false, assessment),
-        restart_refusal: |values| restart_refusal(values, None),
-        single_copy_storage: |_| Some("persistence.storage"),
-        product: &PRODUCT,
-    }),
+    ],
+    catalog: &crate::monitoring::redis::CATALOG,
+    quorum: None,
+    assess: |old, new, assessment| tls_change::assess(old, new, false, assessment),
+    restart_refusal: |values| restart_refusal(values, None),
+    single_copy_storage: |_| Some("persistence.storage"),
+    product: &PRODUCT,
 };
 
 pub(crate) const PRODUCT: ProductFacts = ProductFacts {
@@ -64,7 +44,6 @@ pub(crate) const PRODUCT: ProductFacts = ProductFacts {
         window_hours: 3,
         horizon_hours: 24,
     },
-    probes_changed_in: &[4],
     is_in_memory: true,
     translates_booleans: true,
     has_queue_leaders: false,
@@ -82,38 +61,14 @@ pub(crate) fn restart_refusal(
          `persistence.storage.mode` is EmptyDir; to accept the data loss, restart the pods individually")
 }
 
-/// Appends to `first` the fields that all Redis charts have outside their values struct. `pods` lists the paths of the chart's `pod`
-/// groups.
-pub(crate) fn family_extensions(first: ValuesExtensions, pods: &[&str]) -> ValuesExtensions {
-    first
-        .add::<ServerChartTopLevelFields>(&[""])
-        .add::<LogFilesTopLevelField>(&[""])
-        .add::<StreamBugField>(&[""])
-        .add::<SharedUserFields>(&["authentication"])
-        .add::<ContinuousBackupFields>(&["backup"])
-        .add::<ConnectionSecretUserField>(&["connectionSecret"])
-        .add::<PvcFields>(&["persistence.storage"])
-        .add::<InPlaceResizeFields>(&["server"])
-        .pods(pods)
-        .add::<EnvironmentSources>(&["server.pod"])
-        .add::<ReadinessProbeFields>(pods)
-        .add::<LivenessProbeFields>(pods)
-        .resources(&["server", "metrics"])
-}
-
-/// Appends the rules that all Redis charts share to `rules`, the chart's own rules for `extraServices`. `stop` is the chart's rule that
-/// refuses `stopped: true` if that would lose data.
-pub(crate) fn family_rules(mut rules: Vec<Rule<Value>>, stop: Rule<Value>) -> Vec<Rule<Value>> {
-    rules.extend([
-        SERVER_ENV_FROM,
-        SERVICE_ACCOUNT_IS_FREE,
-        ISSUER_KIND_EXISTS,
-        CONNECTION_USER_IS_DECLARED,
-        stop,
-        RECORDING_IS_POSSIBLE,
-    ]);
-    rules
-}
+/// Those rules that all Redis charts share.
+pub(crate) const FAMILY_RULES: &[Rule] = &[
+    ENV_FROM_HAS_ONE_SOURCE,
+    SERVICE_ACCOUNT_IS_FREE,
+    ISSUER_KIND_EXISTS,
+    CONNECTION_USER_IS_DECLARED,
+    RECORDING_IS_POSSIBLE,
+];
 
 pub(crate) const IS_OWN_SERVICE: Bool = any(&[
     IS_FULL_NAME,
@@ -127,7 +82,7 @@ pub(crate) const IS_OWN_SERVICE: Bool = any(&[
 
 pub(crate) const IS_VOLATILE: Bool = any(&[IS_EMPTY_DIR, text("persistence.mode").is("None")]);
 
-pub(crate) const STOP_KEEPS_DATA: Rule<Value> = stop_keeps_data!(
+pub(crate) const STOP_KEEPS_DATA: Rule = stop_keeps_data!(
     IS_VOLATILE,
     &["persistence.mode", "persistence.storage.mode"],
     r#""persistence":{"mode":"None","storage":{"mode":"EmptyDir"}}"#
@@ -141,13 +96,13 @@ const USERS: ListKeyIndex = ListKeyIndex {
 
 const IS_USER: Bool = USERS.contains(&CONNECTION_USER);
 
-const CONNECTION_USER_IS_DECLARED: Rule<Value> = connection_user_is_declared!(
+const CONNECTION_USER_IS_DECLARED: Rule = connection_user_is_declared!(
     "a name in authentication.users",
     IS_USER,
     r#""authentication":{"users":[{"name":"a","rules":"+get","secretName":"a"}]}"#
 );
 
-const RECORDING_IS_POSSIBLE: Rule<Value> = json_rule!(RuleSpec {
+const RECORDING_IS_POSSIBLE: Rule = Rule {
     id: "recording-is-possible",
     allowed: "false, unless the version is 7.0 or later",
     hint: "upgrade the servers first, or set it to false",
@@ -158,7 +113,7 @@ const RECORDING_IS_POSSIBLE: Rule<Value> = json_rule!(RuleSpec {
             text("version").is_in(&[
                 Version::Redis5_0.name(),
                 Version::Redis6_0.name(),
-                Version::Redis6_2.name()
+                Version::Redis6_2.name(),
             ]),
         ])
         .because(&["version"]),
@@ -170,7 +125,7 @@ const RECORDING_IS_POSSIBLE: Rule<Value> = json_rule!(RuleSpec {
                 r#""continuous":{"enabled":true}"#,
                 r#","version":"Redis 6.2""#
             ),
-            &["backup.continuous.enabled"]
+            &["backup.continuous.enabled"],
         ),
     ],
-});
+};

@@ -4,43 +4,46 @@
 use super::servers::ServerValues;
 use super::version::Version;
 use crate::rules::Rule;
+use crate::rules::checks::custom;
 use crate::rules::shared::{accepted, because, one_if, refused};
 
 /// Official tags that follow the newest release.
 const FLOATING: [&str; 4] = ["latest", "alpine", "bookworm", "trixie"];
 
-pub(crate) const fn image_matches_version<V: ServerValues>() -> Rule<V> {
+pub(crate) const fn image_matches_version<V: ServerValues>() -> Rule {
     Rule {
         id: "image-matches-version",
         allowed: "an image with the product, major and minor version that the version field names",
         hint: "set version to match the image, or clear server.image.tag and server.image.repository; on an existing release, do not move to an older image",
-        check: |subject| {
-            let groups = subject.values.groups();
-            let (image, version) = (&groups.server.image, groups.version);
-            let found = |value: &str| format!("{value} with version {}", version.name());
-            let other = if version.name().starts_with("Redis") {
-                "valkey/valkey"
-            } else {
-                "library/redis"
-            };
-            let repository = if image.repository == "redis" {
-                "library/redis"
-            } else {
-                &image.repository
-            };
-            let mut violations = one_if(
-                repository.ends_with(other),
-                "server.image.repository",
-                found(&image.repository),
-            );
-            violations.extend(one_if(
-                contradicts(&image.tag, version),
-                "server.image.tag",
-                found(&image.tag),
-            ));
-            because(violations, &["version"])
-        },
-        template: r#"{{- $image := .Values.server.image }}
+        check: custom(
+            |subject| {
+                let values: &V = subject.typed()?;
+                let groups = values.groups();
+                let (image, version) = (&groups.server.image, groups.version);
+                let found = |value: &str| format!("{value} with version {}", version.name());
+                let other = if version.name().starts_with("Redis") {
+                    "valkey/valkey"
+                } else {
+                    "library/redis"
+                };
+                let repository = if image.repository == "redis" {
+                    "library/redis"
+                } else {
+                    &image.repository
+                };
+                let mut violations = one_if(
+                    repository.ends_with(other),
+                    "server.image.repository",
+                    found(&image.repository),
+                );
+                violations.extend(one_if(
+                    contradicts(&image.tag, version),
+                    "server.image.tag",
+                    found(&image.tag),
+                ));
+                Some(because(violations, &["version"]))
+            },
+            r#"{{- $image := .Values.server.image }}
 {{- $other := ternary "valkey/valkey" "library/redis" (hasPrefix "Redis" .Values.version) }}
 {{- if hasSuffix $other (ternary "library/redis" $image.repository (eq $image.repository "redis")) }}
 server.image.repository|{{ $image.repository }} with version {{ .Values.version }}
@@ -58,6 +61,7 @@ server.image.repository|{{ $image.repository }} with version {{ .Values.version 
 {{- if $wrong }}
 server.image.tag|{{ $image.tag }} with version {{ .Values.version }}
 {{- end }}"#,
+        ),
         sections: &[""],
         examples: const {
             &[
@@ -86,43 +90,46 @@ server.image.tag|{{ $image.tag }} with version {{ .Values.version }}
 }
 
 /// Newer servers write files that backups and restores cannot read, and Redis 8.12 does not start as a Cluster with this configuration.
-pub(crate) const fn image_is_supported<V: ServerValues>() -> Rule<V> {
+pub(crate) const fn image_is_supported<V: ServerValues>() -> Rule {
     Rule {
         id: "image-is-supported",
         allowed: "a tag of Redis up to 8.10, or of Valkey up to 9.1",
         hint: "choose a supported version, and clear server.image.tag",
-        check: |subject| {
-            let groups = subject.values.groups();
-            let tag = &groups.server.image.tag;
-            let same_product = Version::SUPPORTED
-                .iter()
-                .filter(|it| it.is_valkey() == groups.version.is_valkey());
-            let mut numbers = tag
-                .trim_start_matches('v')
-                .split(['.', '-', '_', '@'])
-                .map(str::parse::<u32>);
-            let is_newer = match (numbers.next(), numbers.next()) {
-                // Higher numbers are private tags, such as dates.
-                (Some(Ok(major @ ..20)), Some(Ok(minor)))
-                    if tag
-                        .trim_start_matches('v')
-                        .starts_with(&format!("{major}.")) =>
-                {
-                    same_product.map(|it| it.number()).max() < Some((major, minor))
-                }
-                _ => false,
-            };
-            because(
-                one_if(is_newer, "server.image.tag", tag.clone()),
-                &["version"],
-            )
-        },
-        template: r#"{{- $numbers := regexSplit "[._@-]" (trimPrefix "v" .Values.server.image.tag) 3 }}
+        check: custom(
+            |subject| {
+                let values: &V = subject.typed()?;
+                let groups = values.groups();
+                let tag = &groups.server.image.tag;
+                let same_product = Version::SUPPORTED
+                    .iter()
+                    .filter(|it| it.is_valkey() == groups.version.is_valkey());
+                let mut numbers = tag
+                    .trim_start_matches('v')
+                    .split(['.', '-', '_', '@'])
+                    .map(str::parse::<u32>);
+                let is_newer = match (numbers.next(), numbers.next()) {
+                    // Higher numbers are private tags, such as dates.
+                    (Some(Ok(major @ ..20)), Some(Ok(minor)))
+                        if tag
+                            .trim_start_matches('v')
+                            .starts_with(&format!("{major}.")) =>
+                    {
+                        same_product.map(|it| it.number()).max() < Some((major, minor))
+                    }
+                    _ => false,
+                };
+                Some(because(
+                    one_if(is_newer, "server.image.tag", tag.clone()),
+                    &["version"],
+                ))
+            },
+            r#"{{- $numbers := regexSplit "[._@-]" (trimPrefix "v" .Values.server.image.tag) 3 }}
 {{- if regexMatch "^v?1?[0-9]\\.[0-9]+([._@-]|$)" .Values.server.image.tag }}
 {{- if gt (add (mul (atoi (index $numbers 0)) 1000) (min (atoi (index $numbers 1)) 999)) (ternary 8010 9001 (hasPrefix "Redis" .Values.version)) }}
 server.image.tag|{{ .Values.server.image.tag }}
 {{- end }}
 {{- end }}"#,
+        ),
         sections: &[""],
         examples: const {
             &[

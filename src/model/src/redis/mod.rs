@@ -149,6 +149,7 @@ impl Default for Server {
             },
             resources: resources("100m", "512Mi", "1Gi"),
             pod: ServerPod::default(),
+            resize_in_place: false,
         }
     }
 }

@@ -137,7 +137,7 @@ const STALE: Text = message!("true with role {}", ROLE);
 
 /// Rejects `forcePromotion` or `discardLocalData` when left set after a role change, because the flag would silently confirm the next role
 /// change.
-pub(crate) const CONFIRMATIONS_MATCH_ROLE: RuleSpec = RuleSpec {
+pub(crate) const CONFIRMATIONS_MATCH_ROLE: Rule = Rule {
     id: "confirmation-matches-role",
     allowed: "forcePromotion only on a primary, and discardLocalData only on a standby",
     hint: "set the field to false; it confirms a single role change",

@@ -19,16 +19,16 @@ const PORT: Int = HAS_NODE_PORTS.select(&int("outside.nodePort"), &number(0));
 const TLS_PORT: Int = HAS_NODE_PORTS.select(&int("outside.tlsNodePort"), &number(0));
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
-pub(crate) const RULES: &[Rule<Values>] = &[
-    rules_of_servers::memory_fits(),
-    rule!(RuleSpec {
+pub(crate) const RULES: &[Rule] = &[
+    rules_of_servers::MEMORY_FITS,
+    Rule {
         id: "nothing-kept-needs-no-volume",
         allowed: "EmptyDir while persistence.mode is None",
         hint: "set persistence.storage.mode to EmptyDir, or set persistence.mode to Snapshots, AppendOnly or Both",
         check: reject(STORAGE_MODE)
             .when(&[
                 text("persistence.mode").is("None"),
-                STORAGE_MODE.is("EmptyDir").not()
+                STORAGE_MODE.is("EmptyDir").not(),
             ])
             .because(&["persistence.mode"]),
         sections: &[""],
@@ -42,9 +42,9 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["persistence.storage.mode"],
             ),
         ],
-    }),
-    rules_of_servers::volume_holds_data(),
-    rules_of_servers::grace_period_covers_stop(),
+    },
+    rules_of_servers::VOLUME_HOLDS_DATA,
+    rules_of_servers::GRACE_PERIOD_COVERS_STOP,
     rules_of_servers::deadline_covers_estimate(&[
         accepted(r#"{"hook":{"deadlineSeconds":992}}"#),
         refused(
@@ -52,10 +52,10 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             &["hook.deadlineSeconds"],
         ),
     ]),
-    rules_of_servers::threads_are_of_version_6(),
-    rules_of_servers::tls_is_of_version_6(),
-    rules_of_servers::tls_has_certificates(),
-    rule!(RuleSpec {
+    rules_of_servers::THREADS_ARE_OF_VERSION_6,
+    rules_of_servers::TLS_IS_OF_VERSION_6,
+    rules_of_servers::TLS_HAS_CERTIFICATES,
+    Rule {
         id: "node-ports-are-ports-of-nodes",
         allowed: "0, or a port from 30000 to 32767",
         hint: "set the port to 0 to let Kubernetes assign one",
@@ -65,7 +65,7 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 .because(&["outside.type"]),
             reject(common::PORT)
                 .when(&[IS_HAPROXY, HAPROXY_HAS_NODE_PORTS])
-                .because(&["haproxy.service.type"])
+                .because(&["haproxy.service.type"]),
         ])
         .when(&[common::IS_BELOW_NODE_PORTS]),
         sections: &[
@@ -87,8 +87,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["haproxy.service.nodePort"],
             ),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "node-ports-differ",
         allowed: "0, or a port that no other NodePort field uses",
         hint: "choose another port, or set it to 0 to let Kubernetes assign one",
@@ -96,10 +96,10 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             port_differs!(int("outside.tlsNodePort"), PORT).because(&["outside.type"]),
             group(&[
                 port_differs!(HAPROXY_PORT, PORT, TLS_PORT),
-                port_differs!(HAPROXY_TLS_PORT, PORT, TLS_PORT, HAPROXY_PORT)
+                port_differs!(HAPROXY_TLS_PORT, PORT, TLS_PORT, HAPROXY_PORT),
             ])
             .when(&[HAPROXY_HAS_NODE_PORTS])
-            .because(&["haproxy.service.type"])
+            .because(&["haproxy.service.type"]),
         ]),
         sections: &[""],
         examples: &[
@@ -117,17 +117,14 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["haproxy.service.tlsNodePort"],
             ),
         ],
-    }),
-    rules_of_servers::configuration_is_not_owned(),
-    shared_rules::release_name_makes_services(),
-    rule!(RuleSpec {
+    },
+    rules_of_servers::CONFIGURATION_IS_NOT_OWNED,
+    shared_rules::RELEASE_NAME_MAKES_SERVICES,
+    Rule {
         id: "names-fit",
         allowed: "StatefulSet names of at most 52 characters",
         hint: "choose a shorter release name; the suffix -redis is omitted if the name already contains redis",
-        check: common::name_fits!(
-            message!("{}-server", full_name(CHART)),
-            LONGEST_STATEFUL_SET
-        ),
+        check: common::name_fits!(message!("{}-server", FULL_NAME), LONGEST_STATEFUL_SET),
         sections: &[""],
         examples: &[
             named("thirty-nine-characters-123456789-123456", "{}", &[]),
@@ -138,8 +135,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             ),
             named("redis-of-forty-five-characters-3456789-123456", "{}", &[]),
         ],
-    }),
-    shared::requests_within_limits!(
+    },
+    shared::requests_are_within_limits(
         &["server", "haproxy", "metrics", "hook"],
         &[
             accepted(r#"{"server":{"resources":{"requests":{"cpu":2},"limits":{"cpu":"2000m"}}}}"#),
@@ -150,9 +147,9 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                     "server.resources.requests.cpu",
                 ],
             ),
-        ]
+        ],
     ),
-    rule!(RuleSpec {
+    Rule {
         sections: &[
             "commonLabels",
             "persistence.storage.labels",
@@ -174,8 +171,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ..common::LABELS_ARE_NOT_OWNED
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         sections: &[
             "commonAnnotations",
             "server.pod.annotations",
@@ -195,28 +192,36 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ..common::ANNOTATIONS_ARE_NOT_HOOKS
-    }),
-    rules_of_servers::environment_is_distinct(),
-    rules_of_servers::volumes_are_distinct(),
-    rules_of_servers::mounted_volumes_exist(),
-    rules_of_servers::mounts_are_not_owned(),
-    rules_of_servers::network_clients_select(),
-    super::image_rules::image_is_supported(),
-    shared_rules::text_is_printable(),
-    rule!(alerts::NEED_METRICS),
-    rule!(alerts::NEED_RECENT_SAMPLES),
-    rule!(alerts::LABELS_ARE_FREE),
-    rule!(access_rules::BUNDLED_MODULES_EXIST),
-    rule!(access_rules::DISABLED_COMMANDS_ARE_OPTIONAL),
-    rule!(access_rules::USERS_ARE_VALID),
-    rule!(replication::CONFIRMATIONS_MATCH_ROLE),
-    rule!(crate::redis::takeover::TAKEOVER_HAS_ROLE),
-    schedule::ranges_ascend(),
-    backup_rules::schedules_ascend(),
-    rule!(backup::DRILL_CAN_DECRYPT),
+    },
+    rules_of_servers::ENVIRONMENT_IS_DISTINCT,
+    rules_of_servers::VOLUMES_ARE_DISTINCT,
+    rules_of_servers::MOUNTED_VOLUMES_EXIST,
+    rules_of_servers::MOUNTS_ARE_NOT_OWNED,
+    rules_of_servers::NETWORK_CLIENTS_SELECT,
+    super::image_rules::image_is_supported::<Values>(),
+    shared_rules::TEXT_IS_PRINTABLE,
+    alerts::NEED_METRICS,
+    alerts::NEED_RECENT_SAMPLES,
+    alerts::LABELS_ARE_FREE,
+    access_rules::BUNDLED_MODULES_EXIST,
+    access_rules::DISABLED_COMMANDS_ARE_OPTIONAL,
+    access_rules::USERS_ARE_VALID,
+    replication::CONFIRMATIONS_MATCH_ROLE,
+    crate::redis::takeover::TAKEOVER_HAS_ROLE,
+    schedule::RANGES_ASCEND,
+    backup_rules::SCHEDULES_ASCEND,
+    backup::DRILL_CAN_DECRYPT,
 ];
 
-shared_rules::chart_values!(CHART, RULES, super::risks::standalone);
+shared_rules::chart_values!(
+    CHART,
+    &[
+        RULES,
+        super::definition::RULES,
+        crate::redis::definition::FAMILY_RULES
+    ],
+    super::risks::standalone
+);
 
 #[cfg(test)]
 mod tests {

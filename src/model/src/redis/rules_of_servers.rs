@@ -2,14 +2,11 @@
 //!
 //! Templates may use the definitions that all these charts have in `_names.tpl`, such as `dataMegabytes`.
 
-use serde_json::Value;
-
 use super::features::{HAS_THREADS, HAS_TLS, VERSION};
 use super::server::{LEAST_DATA, MEMORY_BESIDE_DATA};
 use super::servers::ServerValues;
 use super::small_volume::{COPIES_OF_APPEND_ONLY_FILES, COPIES_OF_SNAPSHOTS};
 use crate::rules::prelude::*;
-use crate::rules::select::select;
 use crate::rules::{RuleTestCase, common, pods, shared};
 
 /// The `redis.conf` directives that users may not set, in addition to those matching [`OWNED_PREFIXES`].
@@ -115,7 +112,7 @@ pub(crate) const OWNED_VOLUMES: [&str; 7] = [
 const DATA: Int = helper("dataMegabytes");
 
 /// Computes the numbers that the rules read with `helper(NAME)`. In the chart, Helm named templates compute the same numbers.
-fn helpers(values: &impl ServerValues, name: &str) -> Option<u64> {
+pub(crate) fn helpers(values: &impl ServerValues, name: &str) -> Option<u64> {
     match name {
         "dataMegabytes" => values.data_megabytes(),
         "stopSeconds" => Some(values.stop_seconds().into()),
@@ -124,34 +121,22 @@ fn helpers(values: &impl ServerValues, name: &str) -> Option<u64> {
     }
 }
 
-fn field(values: &impl ServerValues, path: &str) -> Value {
-    select(&values.groups(), path)
-}
-
-/// `rule!` for any [`ServerValues`]. The check can read only the fields of [`ServerValues::groups`].
-macro_rules! server_rule {
-    ($spec:expr) => {
-        rule!($spec, helpers, field)
-    };
-}
-
 /// Requires a minimum `maxmemory`, and enough headroom between it and the container's memory limit.
-#[must_use]
-pub(crate) const fn memory_fits<V: ServerValues>() -> Rule<V> {
+pub(crate) const MEMORY_FITS: Rule = {
     const LIMIT: Text = text("server.resources.limits.memory");
     const FOUND: Text = message!("{} MB of maxmemory with a limit of {}", DATA, LIMIT);
     const TOTAL: Int = DATA.plus(&number(MEMORY_BESIDE_DATA));
-    server_rule!(RuleSpec {
+    Rule {
         id: "memory-fits",
         allowed: "a maxmemory of at least 16 MB and at most the memory limit minus 24 MB",
         hint: "raise server.resources.limits.memory or change memory.percent",
         check: first_of(&[
             report("memory.percent", FOUND).when(&[int("memory.percent").is_set()]),
-            report("server.resources.limits.memory", FOUND)
+            report("server.resources.limits.memory", FOUND),
         ])
         .when(&[any(&[
             DATA.below(&number(LEAST_DATA)),
-            TOTAL.above(&LIMIT.mebibytes())
+            TOTAL.above(&LIMIT.mebibytes()),
         ])])
         .because(&["memory.percent", "server.resources.limits.memory"]),
         sections: &[""],
@@ -168,34 +153,33 @@ pub(crate) const fn memory_fits<V: ServerValues>() -> Rule<V> {
                 &["server.resources.limits.memory"],
             ),
         ],
-    })
-}
+    }
+};
 
 /// Requires a volume large enough for all copies of the data that coexist during a snapshot or an AOF rewrite.
-#[must_use]
-pub(crate) const fn volume_holds_data<V: ServerValues>() -> Rule<V> {
+pub(crate) const VOLUME_HOLDS_DATA: Rule = {
     const MODE: Text = text("persistence.mode");
     const SIZE: Text = text("persistence.storage.size");
     const COPIES: Int = MODE.is("Snapshots").select(
         &number(COPIES_OF_SNAPSHOTS),
         &number(COPIES_OF_APPEND_ONLY_FILES),
     );
-    server_rule!(RuleSpec {
+    Rule {
         id: "volume-holds-data",
         allowed: "at least 2 times maxmemory with RDB snapshots, or 3 times with AOF, to leave room for rewrites",
         hint: "raise persistence.storage.size or lower memory.percent",
         check: report(
             "persistence.storage.size",
-            message!("{} with {} MB of maxmemory", SIZE, DATA)
+            message!("{} with {} MB of maxmemory", SIZE, DATA),
         )
         .when(&[
             MODE.is("None").not(),
-            DATA.times(&COPIES).above(&SIZE.mebibytes())
+            DATA.times(&COPIES).above(&SIZE.mebibytes()),
         ])
         .because(&[
             "persistence.mode",
             "memory.percent",
-            "server.resources.limits.memory"
+            "server.resources.limits.memory",
         ]),
         sections: &[""],
         examples: &[
@@ -210,7 +194,7 @@ pub(crate) const fn volume_holds_data<V: ServerValues>() -> Rule<V> {
             ),
             accepted(r#"{"memory":{"percent":60},"persistence":{"storage":{"size":"1842Mi"}}}"#),
             accepted(
-                r#"{"memory":{"percent":60},"persistence":{"mode":"Snapshots","storage":{"size":"1228Mi"}}}"#
+                r#"{"memory":{"percent":60},"persistence":{"mode":"Snapshots","storage":{"size":"1228Mi"}}}"#,
             ),
             accepted(
                 r#"{"persistence":{"storage":{"mode":"HostPath","hostPath":"/srv","size":"1Mi"}}}"#,
@@ -224,16 +208,15 @@ pub(crate) const fn volume_holds_data<V: ServerValues>() -> Rule<V> {
                 &["persistence.storage.size"],
             ),
         ],
-    })
-}
+    }
+};
 
 /// Requires a termination grace period long enough for the server to save its data before it is killed.
-#[must_use]
-pub(crate) const fn grace_period_covers_stop<V: ServerValues>() -> Rule<V> {
+pub(crate) const GRACE_PERIOD_COVERS_STOP: Rule = {
     const PATH: &str = "server.pod.terminationGracePeriodSeconds";
     const SET: Int = int(PATH);
     const NEEDED: Int = helper("stopSeconds");
-    server_rule!(RuleSpec {
+    Rule {
         id: "grace-period-covers-stop",
         allowed: "0, or at least 60 seconds plus 1 second per 32 MB of the memory limit",
         hint: "set server.pod.terminationGracePeriodSeconds to 0 to derive it automatically; a server that is killed while saving loses data",
@@ -248,30 +231,27 @@ pub(crate) const fn grace_period_covers_stop<V: ServerValues>() -> Rule<V> {
                 &["server.pod.terminationGracePeriodSeconds"],
             ),
         ],
-    })
-}
+    }
+};
 
 /// Requires a hook Job deadline of at least the estimated duration of an operation.
 #[must_use]
-pub(crate) const fn deadline_covers_estimate<V: ServerValues>(
-    examples: &'static [RuleTestCase],
-) -> Rule<V> {
-    let rule = server_rule!(common::deadline_covers_estimate!(
+pub(crate) const fn deadline_covers_estimate(examples: &'static [RuleTestCase]) -> Rule {
+    const RULE: Rule = common::deadline_covers_estimate!(
         helper("estimateSeconds"),
         &[
             "server.resources.limits.memory",
             "server.pod.startupSeconds"
         ],
         &[]
-    ));
-    Rule { examples, ..rule }
+    );
+    Rule { examples, ..RULE }
 }
 
 /// Refuses multiple I/O threads before Redis 6.0, which introduced them.
-#[must_use]
-pub(crate) const fn threads_are_of_version_6<V: ServerValues>() -> Rule<V> {
+pub(crate) const THREADS_ARE_OF_VERSION_6: Rule = {
     const THREADS: Int = int("tuning.threads");
-    server_rule!(RuleSpec {
+    Rule {
         id: "threads-are-of-version-6",
         allowed: "1 on versions before 6.0",
         hint: "set tuning.threads to 1, or set version to Redis 6.0 or newer",
@@ -287,201 +267,170 @@ pub(crate) const fn threads_are_of_version_6<V: ServerValues>() -> Rule<V> {
                 &["tuning.threads"],
             ),
         ],
-    })
-}
+    }
+};
 
 /// Refuses TLS before Redis 6.0, which introduced it.
-#[must_use]
-pub(crate) const fn tls_is_of_version_6<V: ServerValues>() -> Rule<V> {
-    server_rule!(RuleSpec {
-        id: "tls-is-of-version-6",
-        allowed: "TLS only on version 6.0 or newer",
-        hint: "set version to Redis 6.0 or newer, or clear tls.secretName",
-        check: report("tls.secretName", message!("a Secret with {}", VERSION))
-            .when(&[is_set("tls.secretName"), HAS_TLS.not()])
-            .because(&["version"]),
-        sections: &[""],
-        examples: &[
-            accepted(r#"{"version":"Redis 6.0","tls":{"secretName":"certificates"}}"#),
-            refused(
-                r#"{"version":"Redis 5.0.6","tls":{"secretName":"certificates"}}"#,
-                &["tls.secretName"],
-            ),
-        ],
-    })
-}
+pub(crate) const TLS_IS_OF_VERSION_6: Rule = Rule {
+    id: "tls-is-of-version-6",
+    allowed: "TLS only on version 6.0 or newer",
+    hint: "set version to Redis 6.0 or newer, or clear tls.secretName",
+    check: report("tls.secretName", message!("a Secret with {}", VERSION))
+        .when(&[is_set("tls.secretName"), HAS_TLS.not()])
+        .because(&["version"]),
+    sections: &[""],
+    examples: &[
+        accepted(r#"{"version":"Redis 6.0","tls":{"secretName":"certificates"}}"#),
+        refused(
+            r#"{"version":"Redis 5.0.6","tls":{"secretName":"certificates"}}"#,
+            &["tls.secretName"],
+        ),
+    ],
+};
 
 /// Requires a certificate Secret when TLS is enforced.
-#[must_use]
-pub(crate) const fn tls_has_certificates<V: ServerValues>() -> Rule<V> {
-    server_rule!(RuleSpec {
-        examples: &[
-            accepted(r#"{"tls":{"secretName":"certificates","enforced":true}}"#),
-            refused(r#"{"tls":{"enforced":true}}"#, &["tls.secretName"]),
-        ],
-        ..common::TLS_HAS_CERTIFICATES
-    })
-}
+pub(crate) const TLS_HAS_CERTIFICATES: Rule = Rule {
+    examples: &[
+        accepted(r#"{"tls":{"secretName":"certificates","enforced":true}}"#),
+        refused(r#"{"tls":{"enforced":true}}"#, &["tls.secretName"]),
+    ],
+    ..common::TLS_HAS_CERTIFICATES
+};
 
 /// Refuses `redis.conf` directives that the chart manages.
-#[must_use]
-pub(crate) const fn configuration_is_not_owned<V: ServerValues>() -> Rule<V> {
-    server_rule!(RuleSpec {
-        id: "configuration-is-not-owned",
-        allowed: "keys that the chart does not manage",
-        hint: "remove the key; the chart does not support overriding it",
-        check: each_entry(
-            "tuning.configuration",
-            &reject(KEY).when(&[any(&[
-                KEY.is_in(&OWNED_CONFIGURATION),
-                KEY.starts_with(&OWNED_PREFIXES)
-            ])])
+pub(crate) const CONFIGURATION_IS_NOT_OWNED: Rule = Rule {
+    id: "configuration-is-not-owned",
+    allowed: "keys that the chart does not manage",
+    hint: "remove the key; the chart does not support overriding it",
+    check: each_entry(
+        "tuning.configuration",
+        &reject(KEY).when(&[any(&[
+            KEY.is_in(&OWNED_CONFIGURATION),
+            KEY.starts_with(&OWNED_PREFIXES),
+        ])]),
+    ),
+    sections: &[""],
+    examples: &[
+        accepted(
+            r#"{"tuning":{"configuration":{"maxmemory-samples":10,"activerehashing":false,"client-output-buffer-limit":"normal 0 0 0"}}}"#,
         ),
-        sections: &[""],
-        examples: &[
-            accepted(
-                r#"{"tuning":{"configuration":{"maxmemory-samples":10,"activerehashing":false,"client-output-buffer-limit":"normal 0 0 0"}}}"#,
-            ),
-            refused(
-                r#"{"tuning":{"configuration":{"port":1,"tls-port":2,"maxmemory-samples":10,"loadmodule-config":"x"}}}"#,
-                &[
-                    "tuning.configuration.loadmodule-config",
-                    "tuning.configuration.port",
-                    "tuning.configuration.tls-port",
-                ],
-            ),
-        ],
-    })
-}
+        refused(
+            r#"{"tuning":{"configuration":{"port":1,"tls-port":2,"maxmemory-samples":10,"loadmodule-config":"x"}}}"#,
+            &[
+                "tuning.configuration.loadmodule-config",
+                "tuning.configuration.port",
+                "tuning.configuration.tls-port",
+            ],
+        ),
+    ],
+};
 
 /// Refuses resource requests above the container's limits.
-#[must_use]
-pub(crate) const fn requests_are_within_limits<V: ServerValues>() -> Rule<V> {
-    shared::requests_within_limits!(
-        &["server", "metrics", "hook"],
-        &[
-            accepted(r#"{"server":{"resources":{"requests":{"cpu":2},"limits":{"cpu":"2000m"}}}}"#,),
-            refused(
-                r#"{"server":{"resources":{"requests":{"cpu":3,"memory":"3Gi"},"limits":{"cpu":"2500m"}}}}"#,
-                &[
-                    "server.resources.requests.cpu",
-                    "server.resources.requests.memory",
-                ],
-            ),
-        ],
-        field
-    )
-}
+pub(crate) const REQUESTS_ARE_WITHIN_LIMITS: Rule = shared::requests_are_within_limits(
+    &["server", "metrics", "hook"],
+    &[
+        accepted(r#"{"server":{"resources":{"requests":{"cpu":2},"limits":{"cpu":"2000m"}}}}"#),
+        refused(
+            r#"{"server":{"resources":{"requests":{"cpu":3,"memory":"3Gi"},"limits":{"cpu":"2500m"}}}}"#,
+            &[
+                "server.resources.requests.cpu",
+                "server.resources.requests.memory",
+            ],
+        ),
+    ],
+);
 
 /// Refuses labels that the chart sets itself.
-#[must_use]
-pub(crate) const fn labels_are_not_owned<V: ServerValues>() -> Rule<V> {
-    server_rule!(RuleSpec {
-        sections: &[
-            "commonLabels",
-            "persistence.storage.labels",
-            "server.pod.labels",
-            "metrics.serviceMonitor.labels",
-            "hook.labels",
-        ],
-        examples: &[
-            accepted(r#"{"commonLabels":{"team":"orders"},"server":{"pod":{"labels":{"a":"b"}}}}"#,),
-            refused(
-                r#"{"commonLabels":{"midships/cluster":"x"},"server":{"pod":{"labels":{"app.kubernetes.io/name":"x"}}}}"#,
-                &[
-                    "commonLabels.midships/cluster",
-                    "server.pod.labels.app.kubernetes.io/name",
-                ],
-            ),
-        ],
-        ..common::LABELS_ARE_NOT_OWNED
-    })
-}
+pub(crate) const LABELS_ARE_NOT_OWNED: Rule = Rule {
+    sections: &[
+        "commonLabels",
+        "persistence.storage.labels",
+        "server.pod.labels",
+        "metrics.serviceMonitor.labels",
+        "hook.labels",
+    ],
+    examples: &[
+        accepted(r#"{"commonLabels":{"team":"orders"},"server":{"pod":{"labels":{"a":"b"}}}}"#),
+        refused(
+            r#"{"commonLabels":{"midships/cluster":"x"},"server":{"pod":{"labels":{"app.kubernetes.io/name":"x"}}}}"#,
+            &[
+                "commonLabels.midships/cluster",
+                "server.pod.labels.app.kubernetes.io/name",
+            ],
+        ),
+    ],
+    ..common::LABELS_ARE_NOT_OWNED
+};
 
 /// Refuses duplicate environment variables in the server container, and those that the chart reserves.
-#[must_use]
-pub(crate) const fn environment_is_distinct<V: ServerValues>() -> Rule<V> {
-    server_rule!(pods::environment_is_distinct!(
-        "each name once, no MIDSHIPS_ prefix, and only one of value and valueFrom",
-        &["server"],
-        &[
-            accepted(r#"{"server":{"pod":{"env":[{"name":"TZ","value":"UTC"}]}}}"#),
-            refused(
-                r#"{"server":{"pod":{"env":[{"name":"TZ","value":"UTC"},{"name":"TZ","value":"CET"},{"name":"MIDSHIPS_X","value":"x"}]}}}"#,
-                &["server.pod.env[1]", "server.pod.env[2]"],
-            ),
-        ]
-    ))
-}
+pub(crate) const ENVIRONMENT_IS_DISTINCT: Rule = pods::environment_is_distinct!(
+    "each name once, no MIDSHIPS_ prefix, and only one of value and valueFrom",
+    &["server"],
+    &[
+        accepted(r#"{"server":{"pod":{"env":[{"name":"TZ","value":"UTC"}]}}}"#),
+        refused(
+            r#"{"server":{"pod":{"env":[{"name":"TZ","value":"UTC"},{"name":"TZ","value":"CET"},{"name":"MIDSHIPS_X","value":"x"}]}}}"#,
+            &["server.pod.env[1]", "server.pod.env[2]"],
+        ),
+    ]
+);
 
 /// Refuses duplicate volume names in the server pod, and those that the chart uses.
-#[must_use]
-pub(crate) const fn volumes_are_distinct<V: ServerValues>() -> Rule<V> {
-    server_rule!(pods::volumes_are_distinct!(
-        &OWNED_VOLUMES,
-        &["server"],
-        &[
-            accepted(r#"{"server":{"pod":{"volumes":[{"name":"extra","emptyDir":{}}]}}}"#),
-            refused(
-                r#"{"server":{"pod":{"volumes":[{"name":"data","emptyDir":{}}]}}}"#,
-                &["server.pod.volumes[0]"],
-            ),
-        ]
-    ))
-}
+pub(crate) const VOLUMES_ARE_DISTINCT: Rule = pods::volumes_are_distinct!(
+    &OWNED_VOLUMES,
+    &["server"],
+    &[
+        accepted(r#"{"server":{"pod":{"volumes":[{"name":"extra","emptyDir":{}}]}}}"#),
+        refused(
+            r#"{"server":{"pod":{"volumes":[{"name":"data","emptyDir":{}}]}}}"#,
+            &["server.pod.volumes[0]"],
+        ),
+    ]
+);
 
 /// Requires each extra volume mount to refer to one of the extra volumes.
-#[must_use]
-pub(crate) const fn mounted_volumes_exist<V: ServerValues>() -> Rule<V> {
-    server_rule!(RuleSpec {
-        sections: &["server"],
-        examples: &[
-            accepted(
-                r#"{"server":{"pod":{"volumes":[{"name":"extra","emptyDir":{}}],"volumeMounts":[{"name":"extra","mountPath":"/extra"}]}}}"#,
-            ),
-            refused(
-                r#"{"server":{"pod":{"volumeMounts":[{"name":"extra","mountPath":"/extra"}]}}}"#,
-                &["server.pod.volumeMounts[0]"],
-            ),
-        ],
-        ..pods::MOUNTED_VOLUMES_EXIST
-    })
-}
+pub(crate) const MOUNTED_VOLUMES_EXIST: Rule = Rule {
+    sections: &["server"],
+    examples: &[
+        accepted(
+            r#"{"server":{"pod":{"volumes":[{"name":"extra","emptyDir":{}}],"volumeMounts":[{"name":"extra","mountPath":"/extra"}]}}}"#,
+        ),
+        refused(
+            r#"{"server":{"pod":{"volumeMounts":[{"name":"extra","mountPath":"/extra"}]}}}"#,
+            &["server.pod.volumeMounts[0]"],
+        ),
+    ],
+    ..pods::MOUNTED_VOLUMES_EXIST
+};
 
 /// Refuses extra volume mounts at the paths of the chart's own volumes.
-#[must_use]
-pub(crate) const fn mounts_are_not_owned<V: ServerValues>() -> Rule<V> {
-    server_rule!(pods::mounts_are_not_owned!(
-        &OWNED_MOUNT_PATHS,
-        &["server"],
-        &[
-            accepted(
-                r#"{"server":{"pod":{"volumes":[{"name":"extra","emptyDir":{}}],"volumeMounts":[{"name":"extra","mountPath":"/data/extra"}]}}}"#,
-            ),
-            refused(
-                r#"{"server":{"pod":{"volumes":[{"name":"extra","emptyDir":{}}],"volumeMounts":[{"name":"extra","mountPath":"/tmp/"}]}}}"#,
-                &["server.pod.volumeMounts[0]"],
-            ),
-        ]
-    ))
-}
+pub(crate) const MOUNTS_ARE_NOT_OWNED: Rule = pods::mounts_are_not_owned!(
+    &OWNED_MOUNT_PATHS,
+    &["server"],
+    &[
+        accepted(
+            r#"{"server":{"pod":{"volumes":[{"name":"extra","emptyDir":{}}],"volumeMounts":[{"name":"extra","mountPath":"/data/extra"}]}}}"#,
+        ),
+        refused(
+            r#"{"server":{"pod":{"volumes":[{"name":"extra","emptyDir":{}}],"volumeMounts":[{"name":"extra","mountPath":"/tmp/"}]}}}"#,
+            &["server.pod.volumeMounts[0]"],
+        ),
+    ]
+);
 
 /// Requires a label selector or a CIDR in each NetworkPolicy client.
-#[must_use]
-pub(crate) const fn network_clients_select<V: ServerValues>() -> Rule<V> {
-    server_rule!(RuleSpec {
-        examples: &[
-            accepted(
-                r#"{"networkPolicy":{"clients":[{"pods":{"app":"shop"}},{"cidr":"10.0.0.0/8"}]}}"#,
-            ),
-            refused(
-                r#"{"networkPolicy":{"clients":[{"pods":{"app":"shop"}},{}]}}"#,
-                &["networkPolicy.clients[1]"],
-            ),
-        ],
-        ..common::NETWORK_CLIENTS_SELECT
-    })
-}
+pub(crate) const NETWORK_CLIENTS_SELECT: Rule = Rule {
+    examples: &[
+        accepted(
+            r#"{"networkPolicy":{"clients":[{"pods":{"app":"shop"}},{"cidr":"10.0.0.0/8"}]}}"#,
+        ),
+        refused(
+            r#"{"networkPolicy":{"clients":[{"pods":{"app":"shop"}},{}]}}"#,
+            &["networkPolicy.clients[1]"],
+        ),
+    ],
+    ..common::NETWORK_CLIENTS_SELECT
+};
 
 /// Whether a `redis.conf` directive is reserved by the chart.
 #[must_use]

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::fields::pod::{PodAdditions, Probes};
 use crate::fields::{
     EnvironmentVariable, NAME_OR_EMPTY_PATTERN, NamedVolumeOrMount, PassThroughObject, PullPolicy,
     Resources, annotations_schema, labels_schema,
@@ -104,6 +105,20 @@ pub struct ServerPod {
     #[schemars(title = "Startup timeout", range(min = 60, max = 86400))]
     #[schemars(extend("x-title-zh" = "启动超时", "x-help-zh" = "服务器开始应答之前允许的时间。加载数据期间服务器已能应答，因此该时限只用于之前的修复和持久化方式的转换。", "x-unit" = "s", "x-level" = "expert", "x-mutability" = "restart"))]
     pub startup_seconds: u32,
+    /// The security contexts, and the user's containers.
+    #[serde(flatten)]
+    pub additions: PodAdditions,
+    /// Sources of environment variables for the main container, in Kubernetes format (`envFrom`).
+    #[schemars(
+        title = "Environment sources",
+        schema_with = "crate::fields::kubernetes::env_from_schema"
+    )]
+    #[schemars(extend("x-title-zh" = "环境变量来源", "x-help-zh" = "主容器环境变量的来源，写法同 Kubernetes（envFrom）。", "x-widget" = "yaml", "x-privileged" = true, "x-since" = "0.2.0", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[serde(default)]
+    pub env_from: Vec<serde_json::Value>,
+    /// The timing of the probes.
+    #[serde(flatten)]
+    pub probes: Probes,
 }
 
 impl Default for ServerPod {
@@ -120,6 +135,9 @@ impl Default for ServerPod {
             priority_class_name: String::new(),
             termination_grace_period_seconds: 0,
             startup_seconds: 300,
+            additions: PodAdditions::default(),
+            env_from: Vec::new(),
+            probes: Probes::default(),
         }
     }
 }
@@ -137,6 +155,11 @@ pub struct Server {
     /// Scheduling, metadata and other pod settings.
     #[schemars(title = "Pod settings", extend("x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
     pub pod: ServerPod,
+    /// Give running pods more CPU or memory without a restart, where Kubernetes can. You need `patch` on `pods/resize` to enable it.
+    #[schemars(title = "Resize in place")]
+    #[schemars(extend("x-title-zh" = "原地扩容", "x-help-zh" = "在 Kubernetes 支持时，不重启即可为运行中的 Pod 增加 CPU 或内存。启用此项需要 pods/resize 的 patch 权限。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
+    #[serde(default)]
+    pub resize_in_place: bool,
 }
 
 /// The eviction policy (`maxmemory-policy`), with the names that Redis uses.
@@ -183,14 +206,4 @@ pub struct Memory {
     #[schemars(title = "Eviction policy")]
     #[schemars(extend("x-title-zh" = "淘汰策略", "x-help-zh" = "数据内存用满时的处理方式（maxmemory-policy）。", "x-level" = "basic", "x-mutability" = "online"))]
     pub policy: EvictionPolicy,
-}
-
-/// Fields of `server` in the Redis charts.
-#[derive(Default, JsonSchema, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct InPlaceResizeFields {
-    /// Give running pods more CPU or memory without a restart, where Kubernetes can. You need `patch` on `pods/resize` to enable it.
-    #[schemars(title = "Resize in place")]
-    #[schemars(extend("x-title-zh" = "原地扩容", "x-help-zh" = "在 Kubernetes 支持时，不重启即可为运行中的 Pod 增加 CPU 或内存。启用此项需要 pods/resize 的 patch 权限。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    resize_in_place: bool,
 }

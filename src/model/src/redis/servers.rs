@@ -42,6 +42,8 @@ pub struct SharedFieldGroups<'a> {
     pub metrics: &'a Metrics,
     /// The settings of the hook Jobs.
     pub hook: &'a HookJobSettings,
+    /// Whether an upgrade may reach a version that corrupts streams.
+    pub allow_unsafe_streams: bool,
 }
 
 /// Implemented by the values of each chart that runs Redis or Valkey servers.

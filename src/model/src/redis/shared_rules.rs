@@ -1,7 +1,5 @@
 //! Checks and examples that the rule tables of the Redis charts share.
 
-use serde::Serialize;
-
 use crate::rules::prelude::*;
 use crate::rules::{shared, text};
 
@@ -36,40 +34,34 @@ macro_rules! anti_affinity_has_nodes {
 
 pub(crate) use {anti_affinity_has_nodes, port_differs};
 
-pub(crate) const fn release_name_makes_services<V>() -> Rule<V> {
-    shared::release_name_makes_services(
-        const {
-            &[
-                named("orders-1", "{}", &[]),
-                named("1-orders", "{}", &["Release.Name"]),
-                named("shop.orders", "{}", &["Release.Name"]),
-            ]
-        },
-    )
-}
+pub(crate) const RELEASE_NAME_MAKES_SERVICES: Rule = shared::release_name_makes_services(&[
+    named("orders-1", "{}", &[]),
+    named("1-orders", "{}", &["Release.Name"]),
+    named("shop.orders", "{}", &["Release.Name"]),
+]);
 
-pub(crate) const fn text_is_printable<V: Serialize>() -> Rule<V> {
-    text::text_is_printable(
-        const {
-            &[
-                accepted(r#"{"commonAnnotations":{"a":"订单\n\tb\\u0085"}}"#),
-                refused(
-                    r#"{"commonAnnotations":{"a":"x\n\u2028b: c"},"tuning":{"configuration":{"hz":"10\u0085    port 1"}}}"#,
-                    &["commonAnnotations.a", "tuning.configuration.hz"],
-                ),
-            ]
-        },
-    )
-}
+pub(crate) const TEXT_IS_PRINTABLE: Rule = text::text_is_printable(&[
+    accepted(r#"{"commonAnnotations":{"a":"订单\n\tb\\u0085"}}"#),
+    refused(
+        r#"{"commonAnnotations":{"a":"x\n\u2028b: c"},"tuning":{"configuration":{"hz":"10\u0085    port 1"}}}"#,
+        &["commonAnnotations.a", "tuning.configuration.hz"],
+    ),
+]);
 
 /// Implements `ChartValues` for the `Values` of a Redis chart.
 macro_rules! chart_values {
     ($chart:expr, $rules:expr, $risks:path) => {
         impl $crate::model::ChartValues for Values {
             const CHART: &'static str = $chart;
-            const RULES: &'static [$crate::rules::Rule<Self>] = $rules;
-            const ADVISORIES: &'static [$crate::rules::Rule<Self>] =
-                &[$crate::redis::image_rules::image_matches_version()];
+            const RULES: &'static [&'static [$crate::rules::Rule]] = $rules;
+            const SERVERS: Option<&'static $crate::definition::ServerDefinition> =
+                Some(&super::definition::SERVERS);
+            const ADVISORIES: &'static [$crate::rules::Rule] =
+                &[$crate::redis::image_rules::image_matches_version::<Self>()];
+
+            fn helper(&self, name: &str) -> Option<u64> {
+                $crate::redis::rules_of_servers::helpers(self, name)
+            }
 
             fn managed_keys() -> Vec<(String, String)> {
                 let online =

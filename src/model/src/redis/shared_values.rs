@@ -96,6 +96,20 @@ macro_rules! redis_values {
             #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
             #[schemars(transform = $crate::fields::restarts::nothing)]
             pub hook: $crate::fields::hook::HookJobSettings,
+            /// The values that every chart with servers has.
+            #[serde(flatten)]
+            pub shared: $crate::fields::servers::ServerChartValues,
+            /// A copy of the server log on the data volume, which outlives the pod.
+            #[schemars(title = "Log files")]
+            #[schemars(extend("x-title-zh" = "日志文件", "x-help-zh" = "在数据卷上保留一份服务器日志，Pod 删除后仍然存在。"))]
+            #[serde(default)]
+            pub log_files: $crate::fields::servers::LogFiles,
+            /// Upgrade to Redis 8.8 or 8.10 although streams exist. After `XDEL` and `XTRIM`, those versions can write files that they
+            /// cannot load again (redis/redis#15808). When false, such an upgrade is refused.
+            #[schemars(title = "Upgrade despite streams")]
+            #[schemars(extend("x-title-zh" = "存在 Stream 时仍升级", "x-help-zh" = "即使存在 Stream 也升级到 Redis 8.8 或 8.10。执行 XDEL 和 XTRIM 之后，这些版本可能写出自己无法再加载的文件（redis/redis#15808）。关闭时，此类升级会被拒绝。", "x-level" = "expert", "x-mutability" = "online", "x-since" = "0.8.0"))]
+            #[serde(default)]
+            pub allow_unsafe_streams: bool,
         }
 
         impl Default for Values {
@@ -113,10 +127,7 @@ macro_rules! redis_values {
                     tuning: $tuning,
                     authentication: $crate::redis::authentication::Authentication::default(),
                     tls: $crate::redis::tls::Tls::default(),
-                    network_policy: $crate::fields::network::NetworkPolicy {
-                        enabled: true,
-                        clients: Vec::new(),
-                    },
+                    network_policy: $crate::fields::network::NetworkPolicy::default(),
                     $($access: $access_default,)*
                     metrics: $crate::redis::metrics::Metrics::default(),
                     alerts: $crate::monitoring::redis::RedisAlerts::default(),
@@ -126,6 +137,9 @@ macro_rules! redis_values {
                     backup: <$backup>::default(),
                     restore: $crate::backup::Restore::default(),
                     hook: $crate::fields::defaults::hook(),
+                    shared: $crate::fields::servers::ServerChartValues::default(),
+                    log_files: $crate::fields::servers::LogFiles::default(),
+                    allow_unsafe_streams: false,
                 }
             }
         }
@@ -143,6 +157,7 @@ macro_rules! redis_values {
                     network_policy: &self.network_policy,
                     metrics: &self.metrics,
                     hook: &self.hook,
+                    allow_unsafe_streams: self.allow_unsafe_streams,
                 }
             }
 

@@ -88,7 +88,7 @@ impl TakeoverSettings {
 
 /// Requires a `replication.role` while `takeover.enabled` is true. Without one, the release would
 /// start as an empty master instead of replicating the source.
-pub(crate) const TAKEOVER_HAS_ROLE: RuleSpec = RuleSpec {
+pub(crate) const TAKEOVER_HAS_ROLE: Rule = Rule {
     id: "takeover-has-role",
     allowed: "Standby or Primary while takeover.enabled is true",
     hint: "set replication.role to Standby and replication.primaryHost to the source; after the cutover, set takeover.enabled to false",

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::fields::NAME_OR_EMPTY_PATTERN;
+use crate::fields::certificates::CertificateIssuance;
 
 /// TLS for connections to the Redis servers.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -22,4 +23,7 @@ pub struct Tls {
     #[schemars(title = "Require TLS")]
     #[schemars(extend("x-title-zh" = "强制 TLS", "x-help-zh" = "关闭明文端口 6379。对运行中的 Release，请先设置 tls.secretName 并将客户端迁到端口 6380。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub enforced: bool,
+    /// The certificate that cert-manager issues.
+    #[serde(flatten)]
+    pub issuance: CertificateIssuance,
 }

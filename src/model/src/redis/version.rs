@@ -262,17 +262,6 @@ impl Version {
     }
 }
 
-/// The top-level field that confirms an upgrade to a version with the stream bug.
-#[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub struct StreamBugField {
-    /// Upgrade to Redis 8.8 or 8.10 although streams exist. After `XDEL` and `XTRIM`, those versions can write files that they
-    /// cannot load again (redis/redis#15808). When false, such an upgrade is refused.
-    #[schemars(title = "Upgrade despite streams")]
-    #[schemars(extend("x-title-zh" = "存在 Stream 时仍升级", "x-help-zh" = "即使存在 Stream 也升级到 Redis 8.8 或 8.10。执行 XDEL 和 XTRIM 之后，这些版本可能写出自己无法再加载的文件（redis/redis#15808）。关闭时，此类升级会被拒绝。", "x-level" = "expert", "x-mutability" = "online", "x-since" = "0.8.0"))]
-    pub allow_unsafe_streams: bool,
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

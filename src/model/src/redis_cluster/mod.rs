@@ -2,7 +2,7 @@
 
 pub(crate) mod definition;
 pub mod outside;
-pub(crate) mod replication;
+pub mod replication;
 mod risks;
 pub(crate) mod rules;
 pub mod shards;
@@ -14,6 +14,7 @@ use std::collections::BTreeMap;
 use schemars::Schema;
 
 use self::outside::ClusterExternalAccess;
+use self::replication::ClusterReplication;
 use self::shards::Shards;
 use crate::fields::{restarts, reword};
 use crate::redis::backup::ClusterBackup;
@@ -62,6 +63,11 @@ redis_values! {
             outside: ClusterExternalAccess = ClusterExternalAccess::default(),
         }
         sites {
+            /// A standby in another region, which follows the continuous backup of the primary.
+            #[schemars(title = "Cross-site replication")]
+            #[schemars(extend("x-title-zh" = "跨站点复制", "x-help-zh" = "位于其他地域的备站点，跟随主站点的持续备份。"))]
+            #[serde(default)]
+            replication: ClusterReplication = ClusterReplication::default(),
             /// Placement that survives the loss of an availability zone.
             #[serde(default)]
             #[schemars(title = "Availability zones", extend("x-title-zh" = "可用区", "x-help-zh" = "可承受单个可用区故障的部署方式。"))]

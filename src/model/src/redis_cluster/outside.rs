@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::shards::{MOST_REPLICAS, Shards};
 use crate::fields::annotations_schema;
 use crate::fields::network::{
     FIRST_NODE_PORT, KEY_OR_EMPTY_PATTERN, LAST_NODE_PORT, RANGE_PATTERN,

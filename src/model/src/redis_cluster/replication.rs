@@ -4,28 +4,20 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::backup::{Location, RELEASE_PATTERN};
+use crate::desired::DesiredRelease;
 use crate::fields::NAME_OR_EMPTY_PATTERN;
 use crate::redis::replication::Replication;
 use crate::redis::role::Role;
 use crate::redis::takeover::TakeoverSettings;
 use crate::risk::UpgradeAssessment;
 use crate::view::ReleaseValues;
+use serde_json::Value;
 
 /// Matches an RFC 3339 time with optional seconds, or the empty string. Relative times are excluded, because a retry would shift them.
 pub const TIME_PATTERN: &str = "^([0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9]{2}:[0-9]{2}(:[0-9]{2}([.][0-9]{1,9})?)?(Z|[+-][0-9]{2}:[0-9]{2}))?$";
 
-/// Top-level fields of `redis-cluster`.
-#[derive(Default, JsonSchema, Serialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct ReplicationTopLevelField {
-    /// A standby in another region, which follows the continuous backup of the primary.
-    #[schemars(title = "Cross-site replication")]
-    #[schemars(extend("x-title-zh" = "跨站点复制", "x-help-zh" = "位于其他地域的备站点，跟随主站点的持续备份。"))]
-    replication: ClusterReplication,
-}
-
 /// Fields of `replication` in `redis-cluster`.
-#[derive(Clone, Debug, Deserialize, JsonSchema, Serialize)]
+#[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
 pub struct ClusterReplication {
     /// Role of this release. To switch over, first make the primary a standby, then make the standby a primary. A primary needs
@@ -125,5 +117,15 @@ pub(super) fn assess(
             assessment.refuse(&["replication.role"], reason);
         }
         _ => old.assess(&new, &TakeoverSettings::default(), false, assessment),
+    }
+}
+
+impl DesiredRelease<Value> {
+    /// The standby settings of a Redis Cluster; the defaults for any other chart.
+    #[must_use]
+    pub fn cluster_replication(&self) -> ClusterReplication {
+        let has_shards = self.view().shards().count().is_some();
+        let replication = self.view().replication().parse();
+        replication.filter(|_| has_shards).unwrap_or_default()
     }
 }

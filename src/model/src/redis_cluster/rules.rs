@@ -40,8 +40,8 @@ const OVERLAPS_TLS: Bool = FIRST
 const REPORT_RANGE: RuleStatement = report("outside.{section}", message!("{} to {}", FIRST, LAST));
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
-pub(crate) const RULES: &[Rule<Values>] = &[
-    rule!(RuleSpec {
+pub(crate) const RULES: &[Rule] = &[
+    Rule {
         id: "servers-know-themselves",
         allowed: "StorageClass or HostPath, because nodes.conf must survive pod recreation",
         hint: "set persistence.storage.mode to StorageClass; without persistence, a small persistence.storage.size is enough",
@@ -55,8 +55,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["persistence.storage.mode"],
             ),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "replicas-have-other-nodes",
         allowed: "Soft or None when shards have replicas and the node selector matches a single node",
         hint: "set shards.antiAffinity to Soft, or widen server.pod.nodeSelector; otherwise the replicas stay Pending",
@@ -76,8 +76,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["shards.antiAffinity"],
             ),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "volumes-are-kept-alike",
         allowed: "the same as persistence.storage.onUninstall",
         hint: "set persistence.storage.onScaleIn and persistence.storage.onUninstall to the same value; scale-in deletes a shard's StatefulSet, just as uninstall does",
@@ -86,7 +86,7 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 text("persistence.storage.mode").is("StorageClass"),
                 ON_SCALE_IN
                     .equals(&text("persistence.storage.onUninstall"))
-                    .not()
+                    .not(),
             ])
             .because(&["persistence.storage.onUninstall"]),
         sections: &[""],
@@ -99,8 +99,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["persistence.storage.onScaleIn"],
             ),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "cluster-has-one-database",
         allowed: "1",
         hint: "remove tuning.databases; Redis Cluster supports only database 0",
@@ -112,10 +112,10 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             accepted(r#"{"tuning":{"databases":1}}"#),
             refused(r#"{"tuning":{"databases":16}}"#, &["tuning.databases"]),
         ],
-    }),
-    rules_of_servers::memory_fits(),
-    rules_of_servers::volume_holds_data(),
-    rules_of_servers::grace_period_covers_stop(),
+    },
+    rules_of_servers::MEMORY_FITS,
+    rules_of_servers::VOLUME_HOLDS_DATA,
+    rules_of_servers::GRACE_PERIOD_COVERS_STOP,
     rules_of_servers::deadline_covers_estimate(&[
         accepted(r#"{"hook":{"deadlineSeconds":3105}}"#),
         refused(
@@ -127,10 +127,10 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             &["hook.deadlineSeconds"],
         ),
     ]),
-    rules_of_servers::threads_are_of_version_6(),
-    rules_of_servers::tls_is_of_version_6(),
-    rules_of_servers::tls_has_certificates(),
-    rule!(RuleSpec {
+    rules_of_servers::THREADS_ARE_OF_VERSION_6,
+    rules_of_servers::TLS_IS_OF_VERSION_6,
+    rules_of_servers::TLS_HAS_CERTIFICATES,
+    Rule {
         id: "load-balancers-need-names",
         allowed: "false on versions before 7.0, which cannot redirect clients by host name",
         hint: "use outside.nodePorts instead, or set version to Redis 7.0 or newer",
@@ -146,8 +146,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["outside.loadBalancers"],
             ),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "servers-are-reached-in-one-way",
         allowed: "false while outside.loadBalancers is true, because a server advertises only one endpoint",
         hint: "enable either outside.loadBalancers or outside.nodePorts",
@@ -162,8 +162,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["outside.nodePorts"],
             ),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "node-ports-reach-the-last-server",
         allowed: "a port range, five ports per shard, that ends at 32767 or lower",
         hint: "choose a lower first port, or lower shards.count",
@@ -171,7 +171,7 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             .when(&[
                 HAS_NODE_PORTS,
                 IS_USED,
-                LAST.above(&number(LAST_NODE_PORT as u64))
+                LAST.above(&number(LAST_NODE_PORT as u64)),
             ])
             .because(&["outside.nodePorts", "shards.count"]),
         sections: &["firstNodePort", "firstTlsNodePort", "firstBusNodePort"],
@@ -192,8 +192,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["outside.firstTlsNodePort"],
             ),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "node-ports-of-servers-differ",
         allowed: "client, TLS and cluster bus port ranges that do not overlap; each has five ports per shard",
         hint: "set outside.firstNodePort, outside.firstTlsNodePort and outside.firstBusNodePort further apart",
@@ -203,8 +203,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 IS_USED,
                 any(&[
                     all(&[HAS_PLAINTEXT, OVERLAPS_PLAINTEXT]),
-                    all(&[IS_BUS, HAS_TLS, OVERLAPS_TLS])
-                ])
+                    all(&[IS_BUS, HAS_TLS, OVERLAPS_TLS]),
+                ]),
             ])
             .because(&["outside.nodePorts", "outside.firstNodePort", "shards.count"]),
         sections: &["firstTlsNodePort", "firstBusNodePort"],
@@ -226,19 +226,15 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["outside.firstBusNodePort", "outside.firstTlsNodePort"],
             ),
         ],
-    }),
-    rules_of_servers::configuration_is_not_owned(),
-    shared_rules::release_name_makes_services(),
-    rule!(RuleSpec {
+    },
+    rules_of_servers::CONFIGURATION_IS_NOT_OWNED,
+    shared_rules::RELEASE_NAME_MAKES_SERVICES,
+    Rule {
         id: "names-fit",
         allowed: "StatefulSet names of at most 52 characters",
         hint: "choose a shorter release name; the suffix -redis-cluster is omitted if the name already contains redis-cluster",
         check: common::name_fits!(
-            message!(
-                "{}-shard-{}",
-                full_name(CHART),
-                number(MOST_SHARDS as u64 - 1)
-            ),
+            message!("{}-shard-{}", FULL_NAME, number(MOST_SHARDS as u64 - 1)),
             LONGEST_STATEFUL_SET
         ),
         sections: &[""],
@@ -247,10 +243,10 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             named("thirty-characters-123456789-12", "{}", &["Release.Name"]),
             named("redis-cluster-of-forty-three-characters-123", "{}", &[]),
         ],
-    }),
-    rules_of_servers::requests_are_within_limits(),
-    rules_of_servers::labels_are_not_owned(),
-    rule!(RuleSpec {
+    },
+    rules_of_servers::REQUESTS_ARE_WITHIN_LIMITS,
+    rules_of_servers::LABELS_ARE_NOT_OWNED,
+    Rule {
         sections: &[
             "commonAnnotations",
             "server.pod.annotations",
@@ -268,29 +264,38 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ..common::ANNOTATIONS_ARE_NOT_HOOKS
-    }),
-    rules_of_servers::environment_is_distinct(),
-    rules_of_servers::volumes_are_distinct(),
-    rules_of_servers::mounted_volumes_exist(),
-    rules_of_servers::mounts_are_not_owned(),
-    rules_of_servers::network_clients_select(),
-    crate::redis::image_rules::image_is_supported(),
-    shared_rules::text_is_printable(),
-    rule!(alerts::NEED_METRICS),
-    rule!(alerts::NEED_RECENT_SAMPLES),
-    rule!(alerts::LABELS_ARE_FREE),
-    rule!(access_rules::BUNDLED_MODULES_EXIST),
-    rule!(access_rules::DISABLED_COMMANDS_ARE_OPTIONAL),
-    rule!(access_rules::USERS_ARE_VALID),
-    rule!(super::zone_rules::MAJORITY_SURVIVES),
-    rule!(super::zone_rules::SHARDS_SURVIVE),
-    schedule::ranges_ascend(),
-    backup_rules::schedules_ascend(),
-    rule!(backup::DRILL_CAN_DECRYPT),
-    rule!(backup::WRITE_PAUSE_IS_POSSIBLE),
+    },
+    rules_of_servers::ENVIRONMENT_IS_DISTINCT,
+    rules_of_servers::VOLUMES_ARE_DISTINCT,
+    rules_of_servers::MOUNTED_VOLUMES_EXIST,
+    rules_of_servers::MOUNTS_ARE_NOT_OWNED,
+    rules_of_servers::NETWORK_CLIENTS_SELECT,
+    crate::redis::image_rules::image_is_supported::<Values>(),
+    shared_rules::TEXT_IS_PRINTABLE,
+    alerts::NEED_METRICS,
+    alerts::NEED_RECENT_SAMPLES,
+    alerts::LABELS_ARE_FREE,
+    access_rules::BUNDLED_MODULES_EXIST,
+    access_rules::DISABLED_COMMANDS_ARE_OPTIONAL,
+    access_rules::USERS_ARE_VALID,
+    super::zone_rules::MAJORITY_SURVIVES,
+    super::zone_rules::SHARDS_SURVIVE,
+    schedule::RANGES_ASCEND,
+    backup_rules::SCHEDULES_ASCEND,
+    backup::DRILL_CAN_DECRYPT,
+    backup::WRITE_PAUSE_IS_POSSIBLE,
 ];
 
-shared_rules::chart_values!(CHART, RULES, super::risks::assess);
+shared_rules::chart_values!(
+    CHART,
+    &[
+        RULES,
+        super::definition::RULES,
+        crate::redis::definition::FAMILY_RULES,
+        super::standby_rules::RULES
+    ],
+    super::risks::assess
+);
 
 #[cfg(test)]
 mod tests {

@@ -1,7 +1,5 @@
 //! Rules about `replication` in `redis-cluster`, whose fields the values struct lacks.
 
-use serde_json::Value;
-
 use crate::redis::replication::{CONFIRMATIONS_MATCH_ROLE, ROLE};
 use crate::redis::version::Version;
 use crate::rules::prelude::*;
@@ -34,7 +32,7 @@ const HAS_ROLE: Bool = ROLE.is("None").not();
 const VERSION: Text = text("version");
 const MODE: Text = text("persistence.mode");
 
-const SITES_RECORD_SEPARATELY: RuleSpec = RuleSpec {
+const SITES_RECORD_SEPARATELY: Rule = Rule {
     id: "sites-record-separately",
     allowed: "a prefix other than replication.source.prefix when both sites share the storage and the release name",
     hint: "give each site its own backup.destination.prefix, such as east and west, or set replication.primaryRelease",
@@ -69,7 +67,7 @@ const SITES_RECORD_SEPARATELY: RuleSpec = RuleSpec {
     ],
 };
 
-const CONFIRMATIONS: RuleSpec = RuleSpec {
+const CONFIRMATIONS: Rule = Rule {
     examples: &[
         accepted(site!("Primary", r#","forcePromotion":true"#, "")),
         refused(
@@ -84,7 +82,7 @@ const CONFIRMATIONS: RuleSpec = RuleSpec {
     ..CONFIRMATIONS_MATCH_ROLE
 };
 
-const PROMOTION_TIME_IS_FORCED: RuleSpec = RuleSpec {
+const PROMOTION_TIME_IS_FORCED: Rule = Rule {
     id: "promotion-time-is-forced",
     allowed: "empty, unless replication.forcePromotion is true",
     hint: "a promotion to a time leaves out later writes: set replication.forcePromotion to true, or clear the time",
@@ -108,7 +106,7 @@ const PROMOTION_TIME_IS_FORCED: RuleSpec = RuleSpec {
     ],
 };
 
-const ROLE_IS_POSSIBLE: RuleSpec = RuleSpec {
+const ROLE_IS_POSSIBLE: Rule = Rule {
     id: "site-role-is-possible",
     allowed: "None, unless the version is 7.0 or later",
     hint: "upgrade the servers first, or set it to None",
@@ -132,7 +130,7 @@ const ROLE_IS_POSSIBLE: RuleSpec = RuleSpec {
     ],
 };
 
-const STANDBY_KEEPS_ITS_DATA: RuleSpec = RuleSpec {
+const STANDBY_KEEPS_ITS_DATA: Rule = Rule {
     id: "standby-keeps-its-data",
     allowed: "any mode but None on a standby",
     hint: "choose another persistence.mode; a promotion restarts the servers from their files",
@@ -149,7 +147,7 @@ const STANDBY_KEEPS_ITS_DATA: RuleSpec = RuleSpec {
     ],
 };
 
-const ROLE_CAN_RESTART_SERVERS: RuleSpec = RuleSpec {
+const ROLE_CAN_RESTART_SERVERS: Rule = Rule {
     id: "site-role-can-restart-servers",
     allowed: "any optional command but SHUTDOWN while replication.role is set",
     hint: "a role change restarts the servers with SHUTDOWN; deny it to applications in the rules of authentication.users",
@@ -172,13 +170,11 @@ const ROLE_CAN_RESTART_SERVERS: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) fn rules() -> [Rule<Value>; 6] {
-    [
-        json_rule!(SITES_RECORD_SEPARATELY),
-        json_rule!(CONFIRMATIONS),
-        json_rule!(PROMOTION_TIME_IS_FORCED),
-        json_rule!(ROLE_IS_POSSIBLE),
-        json_rule!(STANDBY_KEEPS_ITS_DATA),
-        json_rule!(ROLE_CAN_RESTART_SERVERS),
-    ]
-}
+pub(super) const RULES: &[Rule] = &[
+    SITES_RECORD_SEPARATELY,
+    CONFIRMATIONS,
+    PROMOTION_TIME_IS_FORCED,
+    ROLE_IS_POSSIBLE,
+    STANDBY_KEEPS_ITS_DATA,
+    ROLE_CAN_RESTART_SERVERS,
+];

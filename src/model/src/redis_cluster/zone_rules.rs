@@ -3,7 +3,7 @@
 use crate::rules::prelude::*;
 use crate::zones;
 
-pub(super) const MAJORITY_SURVIVES: RuleSpec = RuleSpec {
+pub(super) const MAJORITY_SURVIVES: Rule = Rule {
     sections: &["shards.count"],
     examples: &[
         accepted(r#"{"zones":{"enabled":true},"shards":{"count":5}}"#),
@@ -15,7 +15,7 @@ pub(super) const MAJORITY_SURVIVES: RuleSpec = RuleSpec {
     ..zones::MAJORITY_SURVIVES
 };
 
-pub(super) const SHARDS_SURVIVE: RuleSpec = RuleSpec {
+pub(super) const SHARDS_SURVIVE: Rule = Rule {
     id: "shards-survive-zone-loss",
     allowed: "at least 1 while zones.enabled is true",
     hint: "add a replica, so that each shard has a copy in another zone",

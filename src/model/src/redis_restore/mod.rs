@@ -11,8 +11,9 @@ use serde::{Deserialize, Serialize};
 pub use self::live_source::LiveSource;
 use crate::backup::location::PATH_PATTERN;
 use crate::backup::{ID_PATTERN, Location, RELEASE_PATTERN, Restore};
-use crate::definition::ChartDefinition;
 use crate::fields::hook::HookJobSettings;
+use crate::fields::network::JobNetworkPolicy;
+use crate::fields::root::CommonValues;
 use crate::fields::{
     IMAGE_REGISTRY_PATTERN, NAME_OR_EMPTY_PATTERN, NAME_PATTERN, annotations_schema, labels_schema,
 };
@@ -20,7 +21,6 @@ use crate::redis::authentication::{PASSWORD_KEY, SECRET_KEY_PATTERN};
 
 /// The chart's name.
 pub const CHART: &str = "redis-restore";
-pub(crate) const DEFINITION: ChartDefinition = ChartDefinition::of_operation(CHART);
 
 /// The policy for data that already exists in the target of a restore.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -166,6 +166,14 @@ pub struct Values {
     #[schemars(title = "Hook Job", transform = crate::fields::restarts::nothing)]
     #[schemars(extend("x-title-zh" = "Hook Job", "x-help-zh" = "执行恢复的 Helm Hook Job。"))]
     pub hook: HookJobSettings,
+    /// The values that every chart has.
+    #[serde(flatten)]
+    pub common: CommonValues,
+    /// Network policies of the Jobs.
+    #[schemars(title = "Network policy")]
+    #[schemars(extend("x-title-zh" = "网络策略", "x-help-zh" = "Job 的网络策略。"))]
+    #[serde(default)]
+    pub network_policy: JobNetworkPolicy,
 }
 
 const fn default_backup_first() -> bool {
@@ -192,6 +200,8 @@ impl Default for Values {
             common_labels: BTreeMap::new(),
             common_annotations: BTreeMap::new(),
             hook: crate::fields::defaults::hook(),
+            common: CommonValues::default(),
+            network_policy: JobNetworkPolicy::default(),
         }
     }
 }

@@ -17,8 +17,8 @@ macro_rules! with_target {
 }
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
-pub(crate) const RULES: &[Rule<Values>] = &[
-    shared::requests_within_limits!(
+pub(crate) const RULES: &[Rule] = &[
+    shared::requests_are_within_limits(
         &["hook"],
         &[
             accepted(with_target!()),
@@ -26,9 +26,9 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 with_target!(r#""hook":{"resources":{"requests":{"memory":"1Gi"}}}"#),
                 &["hook.resources.requests.memory"],
             ),
-        ]
+        ],
     ),
-    rule!(RuleSpec {
+    Rule {
         sections: &["commonLabels", "hook.labels"],
         examples: &[
             accepted(with_target!(r#""commonLabels":{"team":"orders"}"#)),
@@ -38,8 +38,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ..common::LABELS_ARE_NOT_OWNED
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         sections: &["commonAnnotations", "hook.annotations"],
         examples: &[
             accepted(with_target!(r#""commonAnnotations":{"team":"orders"}"#)),
@@ -49,12 +49,12 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ..common::ANNOTATIONS_ARE_NOT_HOOKS
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "names-fit",
         allowed: "a full name of at most 59 characters",
         hint: "choose a shorter release name",
-        check: common::name_fits!(full_name(CHART), LONGEST_FULL_NAME),
+        check: common::name_fits!(FULL_NAME, LONGEST_FULL_NAME),
         sections: &[""],
         examples: &[
             accepted(with_target!()),
@@ -64,7 +64,7 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["Release.Name"],
             ),
         ],
-    }),
+    },
     text_is_printable(&[
         accepted(with_target!(r#""commonAnnotations":{"a":"订单"}"#)),
         refused(
@@ -76,7 +76,7 @@ pub(crate) const RULES: &[Rule<Values>] = &[
 
 impl ChartValues for Values {
     const CHART: &'static str = CHART;
-    const RULES: &'static [Rule<Self>] = RULES;
+    const RULES: &'static [&'static [Rule]] = &[RULES];
 
     fn assess(&self, new: &Self, assessment: &mut UpgradeAssessment) {
         if new.overwrite != OverwritePolicy::Never {

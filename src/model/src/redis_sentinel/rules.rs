@@ -25,8 +25,8 @@ const READ_TLS_PORT: Int = int("haproxy.service.readTlsNodePort");
 const FIRST_POD_PORT: Int = int("outside.firstNodePort");
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
-pub(crate) const RULES: &[Rule<Values>] = &[
-    rule!(RuleSpec {
+pub(crate) const RULES: &[Rule] = &[
+    Rule {
         id: "sentinels-are-odd",
         allowed: "an odd number",
         hint: "raise or lower sentinels.count by one; an even count tolerates no additional failure",
@@ -36,8 +36,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             accepted(r#"{"sentinels":{"count":5}}"#),
             refused(r#"{"sentinels":{"count":4}}"#, &["sentinels.count"]),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "quorum-is-of-sentinels",
         allowed: "0, or at most sentinels.count",
         hint: "set sentinels.quorum to 0 to use a majority",
@@ -49,14 +49,14 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             accepted(r#"{"sentinels":{"count":5,"quorum":5}}"#),
             refused(r#"{"sentinels":{"quorum":4}}"#, &["sentinels.quorum"]),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "replicas-for-a-write-exist",
         allowed: "at most servers.replicas",
         hint: "lower servers.minReplicas or raise servers.replicas; if they are equal, writes are rejected while a replica restarts",
         check: report(
             "servers.minReplicas",
-            message!("{} of {}", MIN_REPLICAS, REPLICAS)
+            message!("{} of {}", MIN_REPLICAS, REPLICAS),
         )
         .when(&[MIN_REPLICAS.above(&REPLICAS)])
         .because(&["servers.replicas"]),
@@ -65,14 +65,14 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             accepted(r#"{"servers":{"replicas":1}}"#),
             refused(r#"{"servers":{"minReplicas":3}}"#, &["servers.minReplicas"]),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "strict-anti-affinity-has-nodes",
         allowed: "Soft or None when the node selector matches a single node",
         hint: "set antiAffinity to Soft, or widen the nodeSelector; otherwise all pods but one stay Pending",
         check: group(&[
             anti_affinity_has_nodes!("servers.antiAffinity", "server.pod.nodeSelector"),
-            anti_affinity_has_nodes!("sentinels.pod.antiAffinity", "sentinels.pod.nodeSelector")
+            anti_affinity_has_nodes!("sentinels.pod.antiAffinity", "sentinels.pod.nodeSelector"),
         ]),
         sections: &[""],
         examples: &[
@@ -88,8 +88,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["sentinels.pod.antiAffinity"],
             ),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "sentinels-remember",
         allowed: "StorageClass or HostPath, because a Sentinel's votes must survive pod recreation",
         hint: "set sentinels.storage.mode to StorageClass; the smallest volume is enough",
@@ -102,10 +102,10 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["sentinels.storage.mode"],
             ),
         ],
-    }),
-    rules_of_servers::memory_fits(),
-    rules_of_servers::volume_holds_data(),
-    rules_of_servers::grace_period_covers_stop(),
+    },
+    rules_of_servers::MEMORY_FITS,
+    rules_of_servers::VOLUME_HOLDS_DATA,
+    rules_of_servers::GRACE_PERIOD_COVERS_STOP,
     rules_of_servers::deadline_covers_estimate(&[
         accepted(r#"{"hook":{"deadlineSeconds":1956}}"#),
         refused(
@@ -117,27 +117,24 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             &["hook.deadlineSeconds"],
         ),
     ]),
-    rules_of_servers::threads_are_of_version_6(),
-    rules_of_servers::tls_is_of_version_6(),
-    rules_of_servers::tls_has_certificates(),
-    rules_of_servers::configuration_is_not_owned(),
-    shared_rules::release_name_makes_services(),
-    rule!(RuleSpec {
+    rules_of_servers::THREADS_ARE_OF_VERSION_6,
+    rules_of_servers::TLS_IS_OF_VERSION_6,
+    rules_of_servers::TLS_HAS_CERTIFICATES,
+    rules_of_servers::CONFIGURATION_IS_NOT_OWNED,
+    shared_rules::RELEASE_NAME_MAKES_SERVICES,
+    Rule {
         id: "names-fit",
         allowed: "StatefulSet names of at most 52 characters",
         hint: "choose a shorter release name; the suffix -redis-sentinel is omitted if the name already contains redis-sentinel",
-        check: common::name_fits!(
-            message!("{}-sentinel", full_name(CHART)),
-            LONGEST_STATEFUL_SET
-        ),
+        check: common::name_fits!(message!("{}-sentinel", FULL_NAME), LONGEST_STATEFUL_SET),
         sections: &[""],
         examples: &[
             named("twenty-eight-characters-1234", "{}", &[]),
             named("twenty-nine-characters-123456", "{}", &["Release.Name"]),
             named("redis-sentinel-of-forty-three-characters-12", "{}", &[]),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "node-ports-are-ports-of-nodes",
         allowed: "0, or a port from 30000 to 32767",
         hint: "set the port to 0 to let Kubernetes assign one",
@@ -161,15 +158,15 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 ],
             ),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "node-ports-differ",
         allowed: "0, or a port that no other NodePort field uses",
         hint: "choose another port, or set it to 0 to let Kubernetes assign one",
         check: group(&[
             port_differs!(HAPROXY_TLS_PORT, HAPROXY_PORT),
             port_differs!(READ_PORT, HAPROXY_PORT, HAPROXY_TLS_PORT),
-            port_differs!(READ_TLS_PORT, HAPROXY_PORT, HAPROXY_TLS_PORT, READ_PORT)
+            port_differs!(READ_TLS_PORT, HAPROXY_PORT, HAPROXY_TLS_PORT, READ_PORT),
         ])
         .when(&[HAPROXY_HAS_NODE_PORTS])
         .because(&["haproxy.service.type"]),
@@ -191,8 +188,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["haproxy.service.readNodePort"],
             ),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "node-ports-are-not-those-of-pods",
         allowed: "0, or a port outside the 20 ports that start at outside.firstNodePort",
         hint: "choose another port, or change outside.firstNodePort",
@@ -201,13 +198,13 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 HAPROXY_HAS_NODE_PORTS,
                 text("outside.type").is("NodePort"),
                 common::PORT.at_least(&FIRST_POD_PORT),
-                common::PORT.below(&FIRST_POD_PORT.plus(&number(NODE_PORTS as u64)))
+                common::PORT.below(&FIRST_POD_PORT.plus(&number(NODE_PORTS as u64))),
             ])
             .because(&[
                 "haproxy.enabled",
                 "haproxy.service.type",
                 "outside.type",
-                "outside.firstNodePort"
+                "outside.firstNodePort",
             ]),
         sections: HAPROXY_PORTS,
         examples: &[
@@ -224,8 +221,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 ],
             ),
         ],
-    }),
-    shared::requests_within_limits!(
+    },
+    shared::requests_are_within_limits(
         &["server", "sentinels", "haproxy", "metrics", "hook"],
         &[
             accepted(
@@ -238,9 +235,9 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                     "server.resources.requests.cpu",
                 ],
             ),
-        ]
+        ],
     ),
-    rule!(RuleSpec {
+    Rule {
         sections: &[
             "commonLabels",
             "persistence.storage.labels",
@@ -264,8 +261,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ..common::LABELS_ARE_NOT_OWNED
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         sections: &[
             "commonAnnotations",
             "server.pod.annotations",
@@ -283,31 +280,39 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ..common::ANNOTATIONS_ARE_NOT_HOOKS
-    }),
-    rules_of_servers::environment_is_distinct(),
-    rules_of_servers::volumes_are_distinct(),
-    rules_of_servers::mounted_volumes_exist(),
-    rules_of_servers::mounts_are_not_owned(),
-    rules_of_servers::network_clients_select(),
-    crate::redis::image_rules::image_is_supported(),
-    shared_rules::text_is_printable(),
-    rule!(alerts::NEED_METRICS),
-    rule!(alerts::NEED_RECENT_SAMPLES),
-    rule!(alerts::LABELS_ARE_FREE),
-    rule!(access_rules::BUNDLED_MODULES_EXIST),
-    rule!(access_rules::DISABLED_COMMANDS_ARE_OPTIONAL),
-    rule!(access_rules::USERS_ARE_VALID),
-    rule!(replication::CONFIRMATIONS_MATCH_ROLE),
-    rule!(crate::redis::takeover::TAKEOVER_HAS_ROLE),
-    rule!(super::site_rules::MAJORITY_SURVIVES),
-    rule!(super::site_rules::WRITES_SURVIVE),
-    rule!(super::site_rules::SITES_NEED_HOST_NAMES),
-    schedule::ranges_ascend(),
-    backup_rules::schedules_ascend(),
-    rule!(backup::DRILL_CAN_DECRYPT),
+    },
+    rules_of_servers::ENVIRONMENT_IS_DISTINCT,
+    rules_of_servers::VOLUMES_ARE_DISTINCT,
+    rules_of_servers::MOUNTED_VOLUMES_EXIST,
+    rules_of_servers::MOUNTS_ARE_NOT_OWNED,
+    rules_of_servers::NETWORK_CLIENTS_SELECT,
+    crate::redis::image_rules::image_is_supported::<Values>(),
+    shared_rules::TEXT_IS_PRINTABLE,
+    alerts::NEED_METRICS,
+    alerts::NEED_RECENT_SAMPLES,
+    alerts::LABELS_ARE_FREE,
+    access_rules::BUNDLED_MODULES_EXIST,
+    access_rules::DISABLED_COMMANDS_ARE_OPTIONAL,
+    access_rules::USERS_ARE_VALID,
+    replication::CONFIRMATIONS_MATCH_ROLE,
+    crate::redis::takeover::TAKEOVER_HAS_ROLE,
+    super::site_rules::MAJORITY_SURVIVES,
+    super::site_rules::WRITES_SURVIVE,
+    super::site_rules::SITES_NEED_HOST_NAMES,
+    schedule::RANGES_ASCEND,
+    backup_rules::SCHEDULES_ASCEND,
+    backup::DRILL_CAN_DECRYPT,
 ];
 
-shared_rules::chart_values!(CHART, RULES, super::risks::assess);
+shared_rules::chart_values!(
+    CHART,
+    &[
+        RULES,
+        super::definition::RULES,
+        crate::redis::definition::FAMILY_RULES
+    ],
+    super::risks::assess
+);
 
 #[cfg(test)]
 mod tests {

@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::fields::defaults::{resources, storage};
+use crate::fields::pod::{PodAdditions, Probes};
 use crate::fields::{
     AntiAffinity, NAME_OR_EMPTY_PATTERN, PassThroughObject, Resources, Storage,
     TopologySpreadConstraint, annotations_schema, labels_schema,
@@ -56,6 +57,12 @@ pub struct SentinelPod {
     )]
     #[schemars(extend("x-title-zh" = "优先级类", "x-help-zh" = "Pod 的 priorityClassName。留空则使用集群默认值。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub priority_class_name: String,
+    /// The security contexts, and the user's containers.
+    #[serde(flatten)]
+    pub additions: PodAdditions,
+    /// The timing of the probes.
+    #[serde(flatten)]
+    pub probes: Probes,
 }
 
 /// The Sentinels, which monitor the servers and promote a replica when a majority cannot reach the
@@ -113,6 +120,8 @@ impl Default for SentinelPod {
             affinity: PassThroughObject::new(),
             topology_spread: Vec::new(),
             priority_class_name: String::new(),
+            additions: PodAdditions::default(),
+            probes: Probes::default(),
         }
     }
 }

@@ -12,7 +12,7 @@ pub(super) const MIN_REPLICAS: Int = int("servers.minReplicas");
 const SENTINELS_LEFT: Int = SENTINELS.minus(&SENTINELS.div_ceil(&zones::COUNT));
 const REPLICAS_LEFT: Int = REPLICAS.minus(&REPLICAS.plus(&number(1)).div_ceil(&zones::COUNT));
 
-pub(super) const MAJORITY_SURVIVES: RuleSpec = RuleSpec {
+pub(super) const MAJORITY_SURVIVES: Rule = Rule {
     sections: &["sentinels.count"],
     examples: &[
         accepted(r#"{"zones":{"enabled":true}}"#),
@@ -26,7 +26,7 @@ pub(super) const MAJORITY_SURVIVES: RuleSpec = RuleSpec {
 
 /// Requires `sentinels.quorum` and `servers.minReplicas` to remain satisfiable after the loss of a
 /// zone. It applies only to three or more zones, because another rule already rejects two.
-pub(super) const WRITES_SURVIVE: RuleSpec = RuleSpec {
+pub(super) const WRITES_SURVIVE: Rule = Rule {
     id: "writes-survive-zone-loss",
     allowed: "at most the number that remains after the loss of a zone",
     hint: "lower the value, or add replicas or Sentinels",
@@ -54,7 +54,7 @@ pub(super) const WRITES_SURVIVE: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const SITES_NEED_HOST_NAMES: RuleSpec = RuleSpec {
+pub(super) const SITES_NEED_HOST_NAMES: Rule = Rule {
     id: "site-role-needs-version-6-2",
     allowed: "None on versions before 6.2",
     hint: "set version to Redis 6.2 or newer",

@@ -57,6 +57,11 @@ pub struct AccessControl {
     #[schemars(title = "Enforce ACL")]
     #[schemars(extend("x-title-zh" = "强制 ACL", "x-help-zh" = "拒绝未认证或未授权的请求（authenticationEnabled、authorizationEnabled）。对运行中的 Release，请先设置 accessControl.secretName 并为客户端配置凭据。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub enforced: bool,
+    /// Application users and their permissions, on every broker. Removing an entry deletes the user. Requires RocketMQ 5.3.3 or later.
+    #[schemars(title = "Users", length(max = 64))]
+    #[schemars(extend("x-title-zh" = "用户", "x-help-zh" = "应用用户及其权限，作用于每个 Broker。移除条目会删除该用户。需要 RocketMQ 5.3.3 或更高版本。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.6.0"))]
+    #[serde(default)]
+    pub users: Vec<DeclaredUser>,
 }
 
 impl AccessControl {
@@ -70,18 +75,8 @@ impl AccessControl {
 /// The name of a topic or a consumer group, or a prefix followed by `*`.
 const RESOURCE_PATTERN: &str = r"^([A-Za-z0-9_%|-]+\*?|\*)$";
 
-/// Fields of `accessControl`.
-#[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct DeclaredUsers {
-    /// Application users and their permissions, on every broker. Removing an entry deletes the user. Requires RocketMQ 5.3.3 or later.
-    #[schemars(title = "Users", length(max = 64))]
-    #[schemars(extend("x-title-zh" = "用户", "x-help-zh" = "应用用户及其权限，作用于每个 Broker。移除条目会删除该用户。需要 RocketMQ 5.3.3 或更高版本。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.6.0"))]
-    pub users: Vec<DeclaredUser>,
-}
-
 /// An application user.
-#[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
+#[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct DeclaredUser {
     /// The user name, which clients use as their access key.
@@ -118,14 +113,4 @@ pub struct DeclaredUser {
     #[schemars(length(max = 256), inner(regex(pattern = RESOURCE_PATTERN), length(max = 255)))]
     #[schemars(title = "Consumer groups", extend("x-title-zh" = "消费组", "x-help-zh" = "该用户可以加入的消费组。"))]
     pub groups: Vec<String>,
-}
-
-/// Fields of `connectionSecret` in the RocketMQ chart, whose accounts are not values.
-#[derive(Default, JsonSchema, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct ConnectionSecretUserField {
-    /// Secret with the `accessKey` and `secretKey` of an application's account. Leave empty for the administrator.
-    #[schemars(title = "Account Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
-    #[schemars(extend("x-widget" = "secret", "x-visible-if" = ".enabled == true", "x-title-zh" = "账号 Secret", "x-help-zh" = "包含应用账号的 accessKey 和 secretKey 的 Secret。留空则为管理员。", "x-level" = "basic", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    account_secret_name: String,
 }

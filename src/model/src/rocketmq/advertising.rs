@@ -28,7 +28,7 @@ const IS_BALANCED: Bool = MODE.is("LoadBalancer");
 
 /// Requires the address that brokers advertise to be exposed. With controllers, node ports are
 /// required too: broker IDs then change, so the hook identifies a broker by its node port.
-pub(super) const ADDRESS_IS_EXPOSED: RuleSpec = RuleSpec {
+pub(super) const ADDRESS_IS_EXPOSED: Rule = Rule {
     id: "advertised-address-is-exposed",
     allowed: "NodeIP or Host with outside.nodePorts; LoadBalancer with outside.loadBalancers, and \
               with controllers also outside.nodePorts",

@@ -163,6 +163,17 @@ pub struct Brokers {
     /// Scheduling, metadata and other pod settings.
     #[schemars(title = "Pod settings", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
     pub pod: PodSettings,
+    /// Numbers of the groups whose messages `discardUnreadMessages` gives up after the loss of a volume. Required if several groups
+    /// cannot be restored. It does not affect a scale-in.
+    #[schemars(title = "Groups to give up", length(max = 32), inner(range(min = 0, max = 31)), extend("uniqueItems" = true))]
+    #[schemars(extend("x-visible-if" = ".enabled == true && .discardUnreadMessages == true", "x-title-zh" = "要放弃的组", "x-help-zh" = "存储卷丢失后，discardUnreadMessages 要放弃其消息的组的编号。多个组无法恢复时必须填写。不影响缩容。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.6.0"))]
+    #[serde(default)]
+    pub discard_groups: Vec<u32>,
+    /// How the brokers' objects are named. Set it to `Roles` when you enable controllers on an existing release.
+    #[schemars(title = "Broker names")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Broker 命名", "x-help-zh" = "Broker 对象的命名方式。为已有 Release 启用 Controller 时请设为 Roles。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.6.0"))]
+    #[serde(default)]
+    pub naming: BrokerNamingScheme,
 }
 
 impl Brokers {
@@ -206,21 +217,6 @@ impl Brokers {
     pub fn stop_seconds(&self) -> u32 {
         self.drain_seconds() + DRAIN_LOOK_SECONDS + SHUTDOWN_SECONDS
     }
-}
-
-/// Fields of `brokers`.
-#[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct BrokerFields {
-    /// Numbers of the groups whose messages `discardUnreadMessages` gives up after the loss of a volume. Required if several groups
-    /// cannot be restored. It does not affect a scale-in.
-    #[schemars(title = "Groups to give up", length(max = 32), inner(range(min = 0, max = 31)), extend("uniqueItems" = true))]
-    #[schemars(extend("x-visible-if" = ".enabled == true && .discardUnreadMessages == true", "x-title-zh" = "要放弃的组", "x-help-zh" = "存储卷丢失后，discardUnreadMessages 要放弃其消息的组的编号。多个组无法恢复时必须填写。不影响缩容。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.6.0"))]
-    pub discard_groups: Vec<u32>,
-    /// How the brokers' objects are named. Set it to `Roles` when you enable controllers on an existing release.
-    #[schemars(title = "Broker names")]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Broker 命名", "x-help-zh" = "Broker 对象的命名方式。为已有 Release 启用 Controller 时请设为 Roles。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.6.0"))]
-    pub naming: BrokerNamingScheme,
 }
 
 /// How the `StatefulSet`, the Service and the PVC of a broker are named.

@@ -13,11 +13,12 @@ use super::outside::ExternalAccess;
 use super::proxy::{Proxy, ProxyService};
 use super::tls::Tls;
 use super::values::{Metrics, Values};
-use crate::backup::{Backup, Restore};
+use crate::backup::Restore;
 use crate::fields::defaults::{hook, image, resources, storage};
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::network::{FIRST_NODE_PORT, NetworkPolicy, ServiceType};
 use crate::fields::self_healing::SelfHealing;
+use crate::fields::servers::{ConnectionSecret, ServerChartValues};
 use crate::fields::{AntiAffinity, PodSettings};
 use crate::monitoring::rocketmq::RocketmqAlerts;
 use crate::monitoring::values::GrafanaDashboard;
@@ -32,10 +33,7 @@ impl Default for Values {
             cluster_domain: "cluster.local".to_owned(),
             common_labels: BTreeMap::new(),
             common_annotations: BTreeMap::new(),
-            network_policy: NetworkPolicy {
-                enabled: true,
-                clients: Vec::new(),
-            },
+            network_policy: NetworkPolicy::default(),
             name_servers: default_name_servers(),
             brokers: default_brokers(),
             topics: Vec::new(),
@@ -84,9 +82,16 @@ impl Default for Values {
             grafana_dashboard: GrafanaDashboard::default(),
             zones: Zones::default(),
             self_healing: SelfHealing::default(),
-            backup: Backup::default(),
+            backup: super::backup::MessageBackup::default(),
             restore: Restore::default(),
             hook: hook(),
+            shared: ServerChartValues {
+                connection_secret: ConnectionSecret {
+                    account_secret_name: Some(String::new()),
+                    ..ConnectionSecret::default()
+                },
+                ..ServerChartValues::default()
+            },
         }
     }
 }
@@ -113,6 +118,7 @@ impl Default for Controllers {
 
 fn default_name_servers() -> NameServers {
     NameServers {
+        extra_addresses: Vec::new(),
         source: NameServerSource::Own,
         count: 2,
         release: NameServerReleaseRef {
@@ -134,6 +140,8 @@ fn default_name_servers() -> NameServers {
 
 fn default_brokers() -> Brokers {
     Brokers {
+        discard_groups: Vec::new(),
+        naming: super::brokers::BrokerNamingScheme::Auto,
         enabled: true,
         cluster_name: String::new(),
         name_prefix: String::new(),

@@ -1,20 +1,9 @@
-//! The definition of the `rocketmq` chart: the fields outside its values struct, their rules, and
-//! the server details that shared code needs.
+//! The server details of the `rocketmq` chart that shared code needs.
 
-use serde_json::Value;
-
-use super::access_control::{ConnectionSecretUserField, DeclaredUsers};
-use super::backup::MessageBackupFields;
-use super::brokers::BrokerFields;
-use super::constants::CHART;
-use super::name_servers::ExtraNameServers;
 use super::{conversion, recording, user_rules};
-use crate::backup::rules::schedules_ascend;
-use crate::definition::{ChartDefinition, ProductFacts, ServerDefinition, server_extensions};
+use crate::backup::rules::SCHEDULES_ASCEND;
+use crate::definition::{ProductFacts, ServerDefinition};
 use crate::fields::StorageMode;
-use crate::fields::claims::PvcFields;
-use crate::fields::pod::{EnvironmentSources, LivenessProbeFields, ReadinessProbeFields};
-use crate::fields::servers::ServerChartTopLevelFields;
 use crate::monitoring::forecast::VolumeForecastWindows;
 use crate::redis::backup::DRILL_CAN_DECRYPT;
 use crate::risk::{RiskKind, UpgradeAssessment};
@@ -28,73 +17,43 @@ use crate::view::ReleaseValues;
 use crate::zones::QuorumMembers;
 
 const COMPONENTS: &[&str] = &["nameServers", "brokers", "controllers", "proxy", "console"];
-const PODS: &[&str] = &[
-    "nameServers.pod",
-    "brokers.pod",
-    "controllers.pod",
-    "proxy.pod",
-    "console.pod",
+
+/// The rules about Services, accounts, certificates and stops.
+pub(super) const RULES: &[Rule] = &[
+    service_names_are_free!("NameServer", IS_OWN_SERVICE),
+    SERVICE_ROLE_IS_DEPLOYED,
+    ENV_FROM,
+    recording::STORE_IS_RECORDABLE,
+    recording::DRILL_HAS_RECORDING,
+    DRILL_CAN_DECRYPT,
+    user_rules::USERS_HAVE_ACL,
+    user_rules::USERS_ARE_UNIQUE,
+    SCHEDULES_ASCEND,
+    SERVICE_ACCOUNT_IS_FREE,
+    ISSUER_KIND_EXISTS,
+    STOP_KEEPS_DATA,
 ];
 
-pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
-    name: CHART,
-    extensions: || {
-        // This chart has no `logFiles` field, because RocketMQ always writes log files.
-        server_extensions()
-            .add::<ServerChartTopLevelFields>(&[""])
-            .add::<DeclaredUsers>(&["accessControl"])
-            .add::<MessageBackupFields>(&["backup"])
-            .add::<BrokerFields>(&["brokers"])
-            .add::<ConnectionSecretUserField>(&["connectionSecret"])
-            .add::<ExtraNameServers>(&["nameServers"])
-            .add::<PvcFields>(&[
-                "nameServers.storage",
-                "brokers.storage",
-                "controllers.storage",
-            ])
-            .pods(PODS)
-            .add::<EnvironmentSources>(PODS)
-            .add::<ReadinessProbeFields>(PODS)
-            .add::<LivenessProbeFields>(PODS)
-            .resources(COMPONENTS)
-    },
-    rules: || {
-        vec![
-            service_names_are_free!("NameServer", IS_OWN_SERVICE),
-            json_rule!(SERVICE_ROLE_IS_DEPLOYED),
-            ENV_FROM,
-            json_rule!(recording::STORE_IS_RECORDABLE),
-            json_rule!(recording::DRILL_HAS_RECORDING),
-            json_rule!(DRILL_CAN_DECRYPT),
-            json_rule!(user_rules::USERS_HAVE_ACL),
-            json_rule!(user_rules::USERS_ARE_UNIQUE),
-            schedules_ascend(),
-            SERVICE_ACCOUNT_IS_FREE,
-            ISSUER_KIND_EXISTS,
-            STOP_KEEPS_DATA,
-        ]
-    },
-    servers: Some(ServerDefinition {
-        service_roles: &[
-            [
-                "NameServer",
-                "The release's own name servers.",
-                "本 Release 的 NameServer",
-            ],
-            ["Proxy", "The proxies.", "各 Proxy"],
+pub(crate) const SERVERS: ServerDefinition = ServerDefinition {
+    service_roles: &[
+        [
+            "NameServer",
+            "The release's own name servers.",
+            "本 Release 的 NameServer",
         ],
-        catalog: &crate::monitoring::rocketmq::CATALOG,
-        quorum: Some(QuorumMembers {
-            field: "controllers.count",
-            component: Some("controller"),
-        }),
-        assess,
-        restart_refusal,
-        single_copy_storage: |values| {
-            (values.brokers().replicas_per_group() == Some(0)).then_some("brokers.storage")
-        },
-        product: &PRODUCT,
+        ["Proxy", "The proxies.", "各 Proxy"],
+    ],
+    catalog: &crate::monitoring::rocketmq::CATALOG,
+    quorum: Some(QuorumMembers {
+        field: "controllers.count",
+        component: Some("controller"),
     }),
+    assess,
+    restart_refusal,
+    single_copy_storage: |values| {
+        (values.brokers().replicas_per_group() == Some(0)).then_some("brokers.storage")
+    },
+    product: &PRODUCT,
 };
 
 const PRODUCT: ProductFacts = ProductFacts {
@@ -105,7 +64,6 @@ const PRODUCT: ProductFacts = ProductFacts {
         window_hours: 25,
         horizon_hours: 96,
     },
-    probes_changed_in: &[4, 5],
     is_in_memory: false,
     translates_booleans: false,
     has_queue_leaders: false,
@@ -153,7 +111,7 @@ const IS_OWN_SERVICE: Bool = is_owned!(
     ]
 );
 
-const SERVICE_ROLE_IS_DEPLOYED: RuleSpec = RuleSpec {
+const SERVICE_ROLE_IS_DEPLOYED: Rule = Rule {
     id: "service-role-is-deployed",
     allowed: "Proxy while proxy.enabled is true, and NameServer while nameServers.source is Own",
     hint: "enable the component, or move the entry to the release that runs it",
@@ -181,15 +139,15 @@ const SERVICE_ROLE_IS_DEPLOYED: RuleSpec = RuleSpec {
     ],
 };
 
-const ENV_FROM: Rule<Value> = json_rule!(ENV_FROM_HAS_ONE_SOURCE.with(
+const ENV_FROM: Rule = ENV_FROM_HAS_ONE_SOURCE.with(
     COMPONENTS,
     &[refused(
         r#"{"brokers":{"pod":{"envFrom":[{"secretRef":{"name":"a"},"configMapRef":{"name":"a"}}]}}}"#,
         &["brokers.pod.envFrom[0]"],
     )],
-));
+);
 
-const STOP_KEEPS_DATA: Rule<Value> = stop_keeps_data!(
+const STOP_KEEPS_DATA: Rule = stop_keeps_data!(
     all(&[
         is_set("brokers.enabled"),
         text("brokers.storage.mode").is("EmptyDir")

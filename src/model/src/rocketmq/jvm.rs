@@ -15,7 +15,7 @@ const MEMORY_OPTIONS: [&str; 5] = [
     " -XX:MaxDirectMemorySize",
 ];
 
-pub(super) const MEMORY_HAS_FIELDS: RuleSpec = RuleSpec {
+pub(super) const MEMORY_HAS_FIELDS: Rule = Rule {
     id: "jvm-memory-has-fields",
     allowed: "JVM options that do not size the heap or direct memory",
     hint: "set heapMegabytes, brokers.directMemoryMegabytes or resources.limits.memory instead",

@@ -3,7 +3,7 @@
 pub mod access_control;
 pub(crate) mod address;
 pub mod advertising;
-mod backup;
+pub mod backup;
 pub(crate) mod brokers;
 mod configuration;
 pub mod console;
@@ -32,7 +32,9 @@ pub mod version;
 mod zone_rules;
 
 pub use self::address::NameServerAddress;
-pub use self::brokers::{Brokers, OrderedTopicPolicy, RetainedPvcPolicy, SyncMode};
+pub use self::brokers::{
+    BrokerNamingScheme, Brokers, OrderedTopicPolicy, RetainedPvcPolicy, SyncMode,
+};
 pub(crate) use self::constants::LEAST_HEAP;
 pub use self::constants::{
     BROKER_FAST_PORT, BROKER_MEMORY_BESIDE_HEAP, BROKER_PORT, BROKER_REPLICATION_PORT, CHART,

@@ -25,7 +25,7 @@ impl NameServers {
     }
 }
 
-pub(super) const KEYS_ARE_NOT_MANAGED: RuleSpec = RuleSpec {
+pub(super) const KEYS_ARE_NOT_MANAGED: Rule = Rule {
     id: "name-server-configuration-is-not-managed",
     allowed: "properties that the chart does not manage",
     hint: "remove the key; use nameServers.storage, outside, tls or controllers instead",

@@ -150,6 +150,12 @@ impl ReleaseObjectNames {
 }
 
 impl Values {
+    /// Whether the brokers of a group are named by number instead of by role.
+    #[must_use]
+    pub fn numbers_brokers(&self) -> bool {
+        self.controllers.enabled && self.brokers.naming == super::brokers::BrokerNamingScheme::Auto
+    }
+
     /// The addresses of the name servers that the brokers of a release use, in order.
     #[must_use]
     pub fn name_server_addresses(&self, release: &ReleaseObjectNames) -> Vec<String> {

@@ -35,7 +35,7 @@ pub fn is_recordable(key: &str, value: &str) -> bool {
 
 const VALUE: Text = ENTRY_VALUE.lowercase();
 
-pub(crate) const STORE_IS_RECORDABLE: RuleSpec = RuleSpec {
+pub(crate) const STORE_IS_RECORDABLE: Rule = Rule {
     id: "store-is-recordable",
     allowed: "the default store, without RocksDB, light queues or tiered storage, while backup.continuous.enabled is true",
     hint: "set backup.continuous.enabled to false, or use a release without this key",
@@ -72,7 +72,7 @@ pub(crate) const STORE_IS_RECORDABLE: RuleSpec = RuleSpec {
     ],
 };
 
-pub(crate) const DRILL_HAS_RECORDING: RuleSpec = RuleSpec {
+pub(crate) const DRILL_HAS_RECORDING: Rule = Rule {
     id: "drill-has-recording",
     allowed: "false, unless backup.continuous.enabled is true",
     hint: "enable the continuous backup, which is what the drill restores",

@@ -16,6 +16,7 @@ pub(crate) use self::configuration::{ACCESS_CONFIGURATION, OWNED_CONFIGURATION};
 #[cfg(test)]
 use self::pods::{OWNED_MOUNT_PATHS, OWNED_VOLUMES};
 use super::{CHART, Values, properties, risks};
+use crate::definition::ServerDefinition;
 use crate::model::ChartValues;
 use crate::monitoring::rules as alerts;
 use crate::risk::UpgradeAssessment;
@@ -27,30 +28,30 @@ use crate::rules::{common, schedule, shared};
 const REMOVE_BROKERS: &str = "remove_brokers";
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
-pub(crate) const RULES: &[Rule<Values>] = &[
-    rule!(topology::SOMETHING_IS_INSTALLED),
-    rule!(topology::OTHER_RELEASE_IS_ANOTHER),
-    rule!(topology::ADDRESSES_ARE_DISTINCT),
-    rule!(topology::KEY_VALUE_NAMESPACES_ARE_ADDITIONAL),
-    rule!(memory::NAME_SERVER_HEAP_FITS, memory::helpers),
-    rule!(memory::BROKER_MEMORY_FITS, memory::helpers),
-    rule!(memory::PROXY_MEMORY_FITS, memory::helpers),
-    rule!(versions::PROXY_SERVES_BROKERS_OF_VERSION_5),
-    rule!(versions::METRICS_ARE_OF_VERSION_5_1),
-    rule!(configuration::METRICS_ARE_SET_ONCE),
-    rule!(ports::NODE_PORT_IS_ONE),
-    rule!(ports::NODE_PORTS_REACH_THE_LAST_BROKER, ports::helpers),
-    rule!(ports::NODE_PORTS_ARE_NOT_TAKEN, ports::helpers),
-    rule!(timeouts::PROXY_GRACE_PERIOD_COVERS_ITS_STOP),
-    rule!(memory::CONTROLLER_MEMORY_FITS, memory::helpers),
-    rule!(topology::CONTROLLERS_ARE_ODD),
-    rule!(topology::CONTROLLERS_HAVE_SOMEBODY_TO_ELECT),
-    rule!(versions::CONTROLLERS_ARE_OF_VERSION_5_2),
-    rule!(versions::ELECTED_BROKERS_KNOW_HOW_FAR_CONSUMERS_ARE),
-    rule!(storage::ELECTED_BROKERS_KEEP_THEIR_IDENTITY),
-    rule!(storage::CONTROLLERS_ARE_KEPT_LIKE_BROKERS),
-    rule!(memory::CONSOLE_MEMORY_FITS, memory::helpers),
-    shared::requests_within_limits!(
+pub(crate) const RULES: &[Rule] = &[
+    topology::SOMETHING_IS_INSTALLED,
+    topology::OTHER_RELEASE_IS_ANOTHER,
+    topology::ADDRESSES_ARE_DISTINCT,
+    topology::KEY_VALUE_NAMESPACES_ARE_ADDITIONAL,
+    memory::NAME_SERVER_HEAP_FITS,
+    memory::BROKER_MEMORY_FITS,
+    memory::PROXY_MEMORY_FITS,
+    versions::PROXY_SERVES_BROKERS_OF_VERSION_5,
+    versions::METRICS_ARE_OF_VERSION_5_1,
+    configuration::METRICS_ARE_SET_ONCE,
+    ports::NODE_PORT_IS_ONE,
+    ports::NODE_PORTS_REACH_THE_LAST_BROKER,
+    ports::NODE_PORTS_ARE_NOT_TAKEN,
+    timeouts::PROXY_GRACE_PERIOD_COVERS_ITS_STOP,
+    memory::CONTROLLER_MEMORY_FITS,
+    topology::CONTROLLERS_ARE_ODD,
+    topology::CONTROLLERS_HAVE_SOMEBODY_TO_ELECT,
+    versions::CONTROLLERS_ARE_OF_VERSION_5_2,
+    versions::ELECTED_BROKERS_KNOW_HOW_FAR_CONSUMERS_ARE,
+    storage::ELECTED_BROKERS_KEEP_THEIR_IDENTITY,
+    storage::CONTROLLERS_ARE_KEPT_LIKE_BROKERS,
+    memory::CONSOLE_MEMORY_FITS,
+    shared::requests_are_within_limits(
         &[
             "nameServers",
             "brokers",
@@ -74,41 +75,41 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 r#"{"hook":{"resources":{"requests":{"memory":"1Gi"}}}}"#,
                 &["hook.resources.requests.memory"],
             ),
-        ]
+        ],
     ),
-    rule!(storage::BROKER_VOLUMES_ARE_KEPT_ALIKE),
-    rule!(storage::COMMIT_LOG_FITS_VOLUME),
-    rule!(topology::SYNCHRONOUS_REPLICATION_HAS_REPLICAS),
-    rule!(topology::SOURCE_GROUP_EXISTS),
-    rule!(timeouts::GRACE_PERIOD_COVERS_DRAIN, timeouts::helpers),
-    rule!(timeouts::DEADLINE_COVERS_ESTIMATE, timeouts::helpers),
+    storage::BROKER_VOLUMES_ARE_KEPT_ALIKE,
+    storage::COMMIT_LOG_FITS_VOLUME,
+    topology::SYNCHRONOUS_REPLICATION_HAS_REPLICAS,
+    topology::SOURCE_GROUP_EXISTS,
+    timeouts::GRACE_PERIOD_COVERS_DRAIN,
+    timeouts::DEADLINE_COVERS_ESTIMATE,
     shared::release_name_makes_services(&[
         named("orders-1", "{}", &[]),
         named("1-orders", "{}", &["Release.Name"]),
         named("shop.orders", "{}", &["Release.Name"]),
     ]),
     names::FIT,
-    rule!(configuration::CONFIGURATION_IS_NOT_OWNED),
-    rule!(configuration::PROXY_CONFIGURATION_IS_NOT_OWNED),
-    rule!(configuration::ACCESS_CONTROL_HAS_CREDENTIALS),
-    rule!(versions::ACCESS_CONTROL_IS_OF_VERSION_4_OR_5_3_3),
-    rule!(versions::ACCESS_CONTROL_OF_VERSION_4_HAS_NO_REPLICAS),
-    rule!(configuration::ACCESS_CONTROL_IS_SET_ONCE),
-    rule!(RuleSpec {
+    configuration::CONFIGURATION_IS_NOT_OWNED,
+    configuration::PROXY_CONFIGURATION_IS_NOT_OWNED,
+    configuration::ACCESS_CONTROL_HAS_CREDENTIALS,
+    versions::ACCESS_CONTROL_IS_OF_VERSION_4_OR_5_3_3,
+    versions::ACCESS_CONTROL_OF_VERSION_4_HAS_NO_REPLICAS,
+    configuration::ACCESS_CONTROL_IS_SET_ONCE,
+    Rule {
         examples: &[
             accepted(r#"{"tls":{"secretName":"certificates","enforced":true}}"#),
             accepted(r#"{"tls":{"secretName":"certificates"}}"#),
             refused(r#"{"tls":{"enforced":true}}"#, &["tls.secretName"]),
         ],
         ..common::TLS_HAS_CERTIFICATES
-    }),
-    rule!(pods::LABELS_ARE_NOT_OWNED),
-    rule!(pods::ANNOTATIONS_ARE_NOT_HOOKS),
-    rule!(pods::ENVIRONMENT_IS_DISTINCT),
-    rule!(pods::VOLUMES_ARE_DISTINCT),
-    rule!(pods::MOUNTED_VOLUMES_EXIST),
-    rule!(pods::MOUNTS_ARE_NOT_OWNED),
-    rule!(RuleSpec {
+    },
+    pods::LABELS_ARE_NOT_OWNED,
+    pods::ANNOTATIONS_ARE_NOT_HOOKS,
+    pods::ENVIRONMENT_IS_DISTINCT,
+    pods::VOLUMES_ARE_DISTINCT,
+    pods::MOUNTED_VOLUMES_EXIST,
+    pods::MOUNTS_ARE_NOT_OWNED,
+    Rule {
         examples: &[
             accepted(
                 r#"{"networkPolicy":{"clients":[{"namespaces":{"team":"orders"}},{"pods":{"app":"shop"}}]}}"#,
@@ -119,7 +120,7 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ..common::NETWORK_CLIENTS_SELECT
-    }),
+    },
     text_is_printable(&[
         accepted(r#"{"commonAnnotations":{"a":"订单\n\tb\\u0085"}}"#),
         refused(
@@ -139,24 +140,31 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             &["brokers.pod.env[0].value", "brokers.pod.tolerations[0]"],
         ),
     ]),
-    rule!(super::topics::NAMES_ARE_DISTINCT),
-    rule!(super::topics::MESSAGE_TYPE_IS_SUPPORTED),
-    rule!(super::jvm::MEMORY_HAS_FIELDS),
-    rule!(super::advertising::ADDRESS_IS_EXPOSED),
-    rule!(super::name_server_settings::KEYS_ARE_NOT_MANAGED),
-    rule!(alerts::NEED_METRICS),
-    rule!(alerts::NEED_RECENT_SAMPLES),
-    rule!(alerts::LABELS_ARE_FREE),
-    rule!(super::zone_rules::MAJORITY_SURVIVES),
-    rule!(super::zone_rules::COPIES_SURVIVE),
-    rule!(super::backup::NEEDS_BROKERS),
-    schedule::ranges_ascend(),
+    super::topics::NAMES_ARE_DISTINCT,
+    super::topics::MESSAGE_TYPE_IS_SUPPORTED,
+    super::jvm::MEMORY_HAS_FIELDS,
+    super::advertising::ADDRESS_IS_EXPOSED,
+    super::name_server_settings::KEYS_ARE_NOT_MANAGED,
+    alerts::NEED_METRICS,
+    alerts::NEED_RECENT_SAMPLES,
+    alerts::LABELS_ARE_FREE,
+    super::zone_rules::MAJORITY_SURVIVES,
+    super::zone_rules::COPIES_SURVIVE,
+    super::backup::NEEDS_BROKERS,
+    schedule::RANGES_ASCEND,
 ];
 
 impl ChartValues for Values {
     const CHART: &'static str = CHART;
-    const RULES: &'static [Rule<Self>] = RULES;
-    const ADVISORIES: &'static [Rule<Self>] = properties::ADVISORIES;
+    const RULES: &'static [&'static [Rule]] = &[RULES, super::definition::RULES];
+    const ADVISORIES: &'static [Rule] = properties::ADVISORIES;
+    const SERVERS: Option<&'static ServerDefinition> = Some(&super::definition::SERVERS);
+
+    fn helper(&self, name: &str) -> Option<u64> {
+        [memory::helpers, ports::helpers, timeouts::helpers]
+            .iter()
+            .find_map(|helpers| helpers(self, name))
+    }
 
     fn managed_keys() -> Vec<(String, String)> {
         properties::managed_keys()
@@ -180,7 +188,6 @@ impl ChartValues for Values {
 mod tests {
     use super::*;
     use crate::rules::tests::lay_over;
-    use crate::rules::{RuleInput, check};
 
     #[test]
     fn each_rule_names_the_paths_of_its_examples_and_no_other_rule_does() {
@@ -215,11 +222,8 @@ mod tests {
         ] {
             let mut values = serde_json::to_value(Values::default()).unwrap();
             lay_over(&mut values, serde_json::from_str(given).unwrap());
-            let subject = RuleInput {
-                values: &serde_json::from_value(values).unwrap(),
-                release: None,
-            };
-            let findings = check(RULES, &subject, &description).unwrap();
+            let findings =
+                crate::model::ChartModel::of::<Values>().check(&values, None, &description);
             let found: Vec<String> = findings.iter().map(ToString::to_string).collect();
             assert_eq!(found, expected, "{given}");
         }

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::fields::NAME_OR_EMPTY_PATTERN;
+use crate::fields::certificates::CertificateIssuance;
 
 /// TLS for the connections of servers, clients and hook Jobs.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -23,4 +24,7 @@ pub struct Tls {
     #[schemars(title = "Require TLS")]
     #[schemars(extend("x-title-zh" = "强制 TLS", "x-help-zh" = "NameServer、Broker、Controller 和 Proxy 是否拒绝明文（tls.server.mode）。要在客户端不中断时开启，先指定 Secret，并让客户端使用 TLS。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub enforced: bool,
+    /// The certificate that cert-manager issues.
+    #[serde(flatten)]
+    pub issuance: CertificateIssuance,
 }

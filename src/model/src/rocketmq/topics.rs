@@ -107,7 +107,7 @@ pub struct ConsumerGroup {
     pub paused: Option<bool>,
 }
 
-pub(super) const NAMES_ARE_DISTINCT: RuleSpec = RuleSpec {
+pub(super) const NAMES_ARE_DISTINCT: Rule = Rule {
     id: "declared-names-are-distinct",
     allowed: "each topic and each consumer group once",
     hint: "remove or rename the duplicate entry",
@@ -130,7 +130,7 @@ pub(super) const NAMES_ARE_DISTINCT: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const MESSAGE_TYPE_IS_SUPPORTED: RuleSpec = RuleSpec {
+pub(super) const MESSAGE_TYPE_IS_SUPPORTED: Rule = Rule {
     id: "message-type-is-supported",
     allowed: "a message type only with RocketMQ 5",
     hint: "remove messageType; RocketMQ 4 topics accept every kind of message",

@@ -4,7 +4,7 @@ use crate::rules::prelude::*;
 
 const USERS: &str = "accessControl.users";
 
-pub(crate) const USERS_HAVE_ACL: RuleSpec = RuleSpec {
+pub(crate) const USERS_HAVE_ACL: Rule = Rule {
     id: "users-have-acl",
     allowed: "users only with accessControl.secretName, and brokers of version 5.3.3 or newer in this release",
     hint: "set accessControl.secretName; on RocketMQ 4, list the accounts in its key plain_acl.yml instead",
@@ -30,7 +30,7 @@ pub(crate) const USERS_HAVE_ACL: RuleSpec = RuleSpec {
     ],
 };
 
-pub(crate) const USERS_ARE_UNIQUE: RuleSpec = RuleSpec {
+pub(crate) const USERS_ARE_UNIQUE: Rule = Rule {
     id: "users-are-unique",
     allowed: "each name once",
     hint: "merge the entries, or rename one",

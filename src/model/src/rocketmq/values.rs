@@ -9,7 +9,7 @@ use super::access_control::AccessControl;
 use super::brokers::Brokers;
 use super::console::Console;
 use super::constants::{
-    CHART, DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, OPERATION_SECONDS, RESTART_SECONDS,
+    DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, OPERATION_SECONDS, RESTART_SECONDS,
 };
 use super::controllers::Controllers;
 use super::name_servers::NameServers;
@@ -17,12 +17,13 @@ use super::outside::ExternalAccess;
 use super::proxy::Proxy;
 use super::tls::Tls;
 use super::topics::{ConsumerGroup, Topic};
-use crate::backup::{Backup, Restore};
+use crate::backup::Restore;
 use crate::description::{ChartDescription, DescriptionError};
 use crate::fields::hook::HookJobSettings;
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::network::NetworkPolicy;
 use crate::fields::self_healing::SelfHealing;
+use crate::fields::servers::ServerChartValues;
 use crate::fields::{
     IMAGE_REGISTRY_PATTERN, NAME_PATTERN, annotations_schema, labels_schema, restarts, rolled_out,
 };
@@ -138,7 +139,7 @@ pub struct Values {
     /// Backups of topics, consumer groups, users and ACLs. Messages are not included.
     #[serde(default)]
     #[schemars(title = "Metadata backup", extend("x-title-zh" = "元数据备份", "x-help-zh" = "备份主题、消费组、用户和 ACL，不包含消息。"))]
-    pub backup: Backup,
+    pub backup: super::backup::MessageBackup,
     /// Create the objects of a metadata backup that the release lacks, once. Messages are not restored.
     #[serde(default)]
     #[schemars(title = "Metadata restore", extend("x-title-zh" = "元数据恢复", "x-help-zh" = "从元数据备份创建本 Release 缺少的对象，仅执行一次。不恢复消息。"))]
@@ -146,6 +147,9 @@ pub struct Values {
     /// Helm hook Jobs that run operations before and after an upgrade.
     #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
     pub hook: HookJobSettings,
+    /// The values that every chart with servers has.
+    #[serde(flatten)]
+    pub shared: ServerChartValues,
 }
 
 /// Builds the schema, defaults and field conditions of the `rocketmq` chart.
@@ -153,7 +157,7 @@ pub struct Values {
 /// # Errors
 /// When a field's condition is invalid, which indicates a bug in this crate.
 pub fn description() -> Result<ChartDescription, DescriptionError> {
-    ChartDescription::of::<Values>(CHART)
+    crate::model::ChartModel::of::<Values>().description()
 }
 
 /// The content of `desired.json`, which the hook reads at startup: the release's names and values.

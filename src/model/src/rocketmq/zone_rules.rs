@@ -6,7 +6,7 @@ use crate::zones;
 const REPLICAS: Int = int("brokers.replicasPerGroup");
 const NAME_SERVERS: Int = int("nameServers.count");
 
-pub(super) const MAJORITY_SURVIVES: RuleSpec = RuleSpec {
+pub(super) const MAJORITY_SURVIVES: Rule = Rule {
     sections: &["controllers.count"],
     examples: &[
         accepted(r#"{"zones":{"enabled":true,"count":2}}"#),
@@ -18,7 +18,7 @@ pub(super) const MAJORITY_SURVIVES: RuleSpec = RuleSpec {
     ..zones::MAJORITY_SURVIVES
 };
 
-pub(super) const COPIES_SURVIVE: RuleSpec = RuleSpec {
+pub(super) const COPIES_SURVIVE: Rule = Rule {
     id: "copies-survive-zone-loss",
     allowed: "at least 2 name servers, and 1 replica per broker group, with zones.enabled",
     hint: "raise the count, or set zones.enabled to false",

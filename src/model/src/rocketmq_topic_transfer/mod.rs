@@ -8,8 +8,9 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::definition::ChartDefinition;
 use crate::fields::hook::HookJobSettings;
+use crate::fields::network::JobNetworkPolicy;
+use crate::fields::root::CommonValues;
 use crate::fields::{
     IMAGE_REGISTRY_PATTERN, NAME_OR_EMPTY_PATTERN, NAME_PATTERN, annotations_schema, labels_schema,
 };
@@ -18,23 +19,7 @@ use crate::rocketmq::names::{ReleaseObjectNames, full_name};
 
 /// The chart's name.
 pub const CHART: &str = "rocketmq-topic-transfer";
-pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
-    extensions: || {
-        (ChartDefinition::of_operation(CHART).extensions)().add::<ClientAccessField>(&[""])
-    },
-    ..ChartDefinition::of_operation(CHART)
-};
 
-/// The top-level field that replaces the check of the clients' rights.
-#[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub struct ClientAccessField {
-    /// Confirm that the topic's clients have keys that the target accepts. When false, the transfer is refused if the target enforces
-    /// access control and the users cannot be copied to it.
-    #[schemars(title = "Clients have access to the target")]
-    #[schemars(extend("x-title-zh" = "客户端可访问目标端", "x-help-zh" = "确认该主题的客户端持有目标端接受的密钥。关闭时，若目标端强制访问控制且无法复制用户，迁移会被拒绝。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.8.0"))]
-    pub clients_have_access: bool,
-}
 /// Matches a user topic's name. Brokers accept at most 127 of these characters; names with `%` are reserved for RocketMQ's own topics.
 pub(crate) const TOPIC_PATTERN: &str = "^[A-Za-z0-9_-]*$";
 /// Matches `RELEASE` or `RELEASE/FULLNAME`, or the empty string.
@@ -328,6 +313,20 @@ pub struct Values {
     #[schemars(title = "Hook Job", extend("x-title-zh" = "Hook Job", "x-help-zh" = "执行迁移的 Helm Hook Job。"))]
     #[schemars(transform = crate::fields::restarts::nothing)]
     pub hook: HookJobSettings,
+    /// The values that every chart has.
+    #[serde(flatten)]
+    pub common: CommonValues,
+    /// Network policies of the Jobs.
+    #[schemars(title = "Network policy")]
+    #[schemars(extend("x-title-zh" = "网络策略", "x-help-zh" = "Job 的网络策略。"))]
+    #[serde(default)]
+    pub network_policy: JobNetworkPolicy,
+    /// Confirm that the topic's clients have keys that the target accepts. When false, the transfer is refused if the target enforces
+    /// access control and the users cannot be copied to it.
+    #[schemars(title = "Clients have access to the target")]
+    #[schemars(extend("x-title-zh" = "客户端可访问目标端", "x-help-zh" = "确认该主题的客户端持有目标端接受的密钥。关闭时，若目标端强制访问控制且无法复制用户，迁移会被拒绝。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.8.0"))]
+    #[serde(default)]
+    pub clients_have_access: bool,
 }
 
 /// The content of `desired.json`, which the hook reads at startup: the release's names and values.
@@ -366,6 +365,9 @@ impl Default for Values {
             common_labels: BTreeMap::new(),
             common_annotations: BTreeMap::new(),
             hook: crate::fields::defaults::hook(),
+            common: CommonValues::default(),
+            network_policy: JobNetworkPolicy::default(),
+            clients_have_access: false,
         }
     }
 }

@@ -30,8 +30,8 @@ fn helpers(values: &Values, name: &str) -> Option<u64> {
 }
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
-pub(crate) const RULES: &[Rule<Values>] = &[
-    rule!(RuleSpec {
+pub(crate) const RULES: &[Rule] = &[
+    Rule {
         // Use the ID of the generic required-field rule, so that reports and offerings treat an
         // empty `topic` as a missing field.
         id: crate::rules::REQUIRED,
@@ -44,15 +44,15 @@ pub(crate) const RULES: &[Rule<Values>] = &[
         examples: &[
             accepted(with_sides!()),
             accepted(
-                r#"{"topics":["a","b"],"source":{"release":"old"},"target":{"release":"new"}}"#
+                r#"{"topics":["a","b"],"source":{"release":"old"},"target":{"release":"new"}}"#,
             ),
             refused(
                 r#"{"topic":"","source":{"release":"old"},"target":{"release":"new"}}"#,
-                &["topic"]
+                &["topic"],
             ),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "sides-are-named",
         allowed: "a release name or a cluster name",
         hint: "set release to a release of the rocketmq chart, or set cluster to a brokerClusterName",
@@ -70,8 +70,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["target.release"],
             ),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "name-servers-are-found",
         allowed: "at least one address while source.release is empty",
         hint: "add a name server shared by source and target to nameServers.addresses, such as shop-rocketmq-name-server-0.shop-rocketmq-name-server:9876",
@@ -86,15 +86,15 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["nameServers.addresses"],
             ),
         ],
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "sides-differ",
         allowed: "a target that differs from the source",
         hint: "change target.release, target.cluster or target.groups",
         check: reject(text("target.release"))
             .when(&[
                 any(&[is_set("source.release"), is_set("source.cluster")]),
-                json("source").encoded().equals(&json("target").encoded())
+                json("source").encoded().equals(&json("target").encoded()),
             ])
             .because(&["source.release"]),
         sections: &[""],
@@ -108,25 +108,22 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["target.release"],
             ),
         ],
-    }),
-    rule!(
-        common::deadline_covers_estimate!(
-            helper("estimateSeconds"),
-            &["drainMinutes", "clientRouteRefreshSeconds"],
-            &[
-                accepted(with_sides!(r#""hook":{"deadlineSeconds":8700}"#)),
-                accepted(with_sides!(
-                    r#""drainMinutes":10,"hook":{"deadlineSeconds":2700}"#
-                )),
-                refused(
-                    with_sides!(r#""hook":{"deadlineSeconds":8699}"#),
-                    &["hook.deadlineSeconds"],
-                ),
-            ]
-        ),
-        helpers
+    },
+    common::deadline_covers_estimate!(
+        helper("estimateSeconds"),
+        &["drainMinutes", "clientRouteRefreshSeconds"],
+        &[
+            accepted(with_sides!(r#""hook":{"deadlineSeconds":8700}"#)),
+            accepted(with_sides!(
+                r#""drainMinutes":10,"hook":{"deadlineSeconds":2700}"#
+            )),
+            refused(
+                with_sides!(r#""hook":{"deadlineSeconds":8699}"#),
+                &["hook.deadlineSeconds"],
+            ),
+        ]
     ),
-    shared::requests_within_limits!(
+    shared::requests_are_within_limits(
         &["hook"],
         &[
             accepted(with_sides!(
@@ -141,9 +138,9 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                     "hook.resources.requests.memory",
                 ],
             ),
-        ]
+        ],
     ),
-    rule!(RuleSpec {
+    Rule {
         sections: &["commonLabels", "hook.labels"],
         examples: &[
             accepted(with_sides!(r#""commonLabels":{"team":"orders"}"#)),
@@ -155,8 +152,8 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ..common::LABELS_ARE_NOT_OWNED
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         sections: &["commonAnnotations", "hook.annotations"],
         examples: &[
             accepted(with_sides!(
@@ -168,12 +165,12 @@ pub(crate) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ..common::ANNOTATIONS_ARE_NOT_HOOKS
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         id: "names-fit",
         allowed: "a full name of at most 63 characters",
         hint: "choose a shorter release name; the suffix -rocketmq-topic-transfer is omitted if the name already contains rocketmq-topic-transfer",
-        check: common::name_fits!(full_name(CHART), LONGEST_FULL_NAME),
+        check: common::name_fits!(FULL_NAME, LONGEST_FULL_NAME),
         sections: &[""],
         examples: &[
             named(
@@ -187,7 +184,7 @@ pub(crate) const RULES: &[Rule<Values>] = &[
                 &["Release.Name"],
             ),
         ],
-    }),
+    },
     text_is_printable(&[
         accepted(with_sides!(
             r#""commonAnnotations":{"a":"订单\n\tb\\u0085"}"#
@@ -201,7 +198,11 @@ pub(crate) const RULES: &[Rule<Values>] = &[
 
 impl ChartValues for Values {
     const CHART: &'static str = CHART;
-    const RULES: &'static [Rule<Self>] = RULES;
+    const RULES: &'static [&'static [Rule]] = &[RULES];
+
+    fn helper(&self, name: &str) -> Option<u64> {
+        helpers(self, name)
+    }
 
     fn estimate(&self, _operations: &[String]) -> Option<u32> {
         Some(self.estimate_seconds())

@@ -1,6 +1,7 @@
 //! The statements of a rule: conditions, loops and the violations that they report.
 
 use super::expression::{Bool, Expression, Text, UntypedExpression};
+use super::input::{RuleInput, Violation};
 
 /// One statement of a validation rule: an action, such as reporting a field, and the conditions
 /// under which it runs.
@@ -9,6 +10,7 @@ pub(crate) struct RuleStatement {
     pub(super) action: CheckAction,
     pub(super) conditions: &'static [Bool],
     pub(super) related: &'static [&'static str],
+    pub(super) listed: &'static [&'static str],
 }
 
 #[derive(Clone, Copy)]
@@ -18,6 +20,7 @@ pub(super) enum CheckAction {
     FirstOf(&'static [RuleStatement]),
     Each(&'static str, Option<Text>, &'static RuleStatement),
     EachEntry(&'static str, &'static RuleStatement),
+    Custom(CustomCheck, &'static str),
 }
 
 impl RuleStatement {
@@ -26,6 +29,7 @@ impl RuleStatement {
             action,
             conditions: &[],
             related: &[],
+            listed: &[],
         }
     }
 
@@ -33,6 +37,11 @@ impl RuleStatement {
     pub(crate) const fn when(self, conditions: &'static [Bool]) -> Self {
         assert!(self.conditions.is_empty(), "wrap the check in a group");
         Self { conditions, ..self }
+    }
+
+    /// Appends names to the rule's description of what is allowed.
+    pub(crate) const fn listing(self, listed: &'static [&'static str]) -> Self {
+        Self { listed, ..self }
     }
 
     /// Adds related fields to each violation, except for the violation's own field.
@@ -88,4 +97,12 @@ pub(crate) const fn each_keyed(
 /// entry, and `{entry}` is its path.
 pub(crate) const fn each_entry(map: &'static str, check: &'static RuleStatement) -> RuleStatement {
     RuleStatement::new(CheckAction::EachEntry(map, check))
+}
+
+type CustomCheck = fn(&RuleInput<'_>) -> Option<Vec<Violation>>;
+
+/// A check that the vocabulary cannot express. The function covers all sections. The Helm template is rendered once per section, and
+/// writes a line `path|found` for each violation, in the same order and wording.
+pub(crate) const fn custom(check: CustomCheck, template: &'static str) -> RuleStatement {
+    RuleStatement::new(CheckAction::Custom(check, template))
 }

@@ -4,7 +4,7 @@
 use super::prelude::*;
 use crate::fields::network::FIRST_NODE_PORT;
 
-pub(crate) const LABELS_ARE_NOT_OWNED: RuleSpec = RuleSpec {
+pub(crate) const LABELS_ARE_NOT_OWNED: Rule = Rule {
     id: "labels-are-not-owned",
     allowed: "keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*",
     hint: "remove the label; the chart sets it",
@@ -23,7 +23,7 @@ pub(crate) const LABELS_ARE_NOT_OWNED: RuleSpec = RuleSpec {
     examples: &[],
 };
 
-pub(crate) const ANNOTATIONS_ARE_NOT_HOOKS: RuleSpec = RuleSpec {
+pub(crate) const ANNOTATIONS_ARE_NOT_HOOKS: Rule = Rule {
     id: "annotations-are-not-hooks",
     allowed: "keys that do not begin with helm.sh/ or argocd.argoproj.io/hook",
     hint: "remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle",
@@ -43,7 +43,7 @@ pub(crate) const ENFORCED_WITHOUT_SECRET: RuleStatement =
         ])
         .because(&["{section}.enforced"]);
 
-pub(crate) const TLS_HAS_CERTIFICATES: RuleSpec = RuleSpec {
+pub(crate) const TLS_HAS_CERTIFICATES: Rule = Rule {
     id: "tls-has-certificates",
     allowed: "a Secret with a certificate while tls.enforced is true",
     hint: "set tls.secretName or tls.issuerRef.name, or set tls.enforced to false",
@@ -52,7 +52,7 @@ pub(crate) const TLS_HAS_CERTIFICATES: RuleSpec = RuleSpec {
     examples: &[],
 };
 
-pub(crate) const NETWORK_CLIENTS_SELECT: RuleSpec = RuleSpec {
+pub(crate) const NETWORK_CLIENTS_SELECT: Rule = Rule {
     id: "network-clients-select",
     allowed: "namespace labels, pod labels or a CIDR",
     hint: "add labels under namespaces or pods, set cidr, or remove the entry; an empty networkPolicy.clients allows all pods in the cluster",
@@ -68,7 +68,7 @@ pub(crate) const NETWORK_CLIENTS_SELECT: RuleSpec = RuleSpec {
     examples: &[],
 };
 
-pub(crate) const RELEASE_NAME_MAKES_SERVICES: RuleSpec = RuleSpec {
+pub(crate) const RELEASE_NAME_MAKES_SERVICES: Rule = Rule {
     id: "release-name-makes-services",
     allowed: "lower-case letters, digits and dashes, beginning with a letter",
     hint: "choose another release name; it must be valid as a Service name",
@@ -101,7 +101,7 @@ macro_rules! deadline_covers_estimate {
     ($estimate:expr, $related:expr, $examples:expr $(,)?) => {{
         const DEADLINE: Int = int("hook.deadlineSeconds");
         const FOUND: Text = message!("{} s with an estimate of {} s", DEADLINE, $estimate);
-        RuleSpec {
+        Rule {
             id: "deadline-covers-estimate",
             allowed: "0, or at least the estimated duration of the longest operation",
             hint: "set hook.deadlineSeconds to 0 to derive it automatically",

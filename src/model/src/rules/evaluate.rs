@@ -7,43 +7,38 @@ use serde_json::Value;
 
 use super::checks::{CheckAction, RuleStatement};
 use super::expression::{Bool, FieldType, ListKeyIndex, UntypedExpression};
-use super::{HelmRelease, Violation};
+use super::input::{RuleInput, Violation};
 use crate::condition::at;
-use crate::names::full_name;
 
-/// The data that a check reads.
-pub(crate) struct EvaluationInput<'a> {
-    pub release: Option<&'a HelmRelease>,
-    /// The value at a path; null if absent.
-    pub field: &'a dyn Fn(&str) -> Value,
-    /// Computes a number by its name, in place of the Helm named template that computes it in the
-    /// chart.
-    pub helper: &'a dyn Fn(&str) -> Option<u64>,
-}
-
-impl EvaluationInput<'_> {
-    /// The violations of a check in all sections.
-    pub(crate) fn violations(&self, check: &RuleStatement, sections: &[&str]) -> Vec<Violation> {
-        let in_section = |section| {
-            let scope = EvaluationContext {
-                input: self,
-                indexes: &RefCell::default(),
-                section,
-                item: &Value::Null,
-                item_path: "",
-                first_path: "",
-                map_path: "",
-                entry: ("", &Value::Null),
-            };
-            scope.run(check).unwrap_or_default()
-        };
-        sections.iter().copied().flat_map(in_section).collect()
+/// The violations of a check in all sections.
+pub(super) fn violations(check: &RuleStatement, input: &RuleInput<'_>) -> Vec<Violation> {
+    if let CheckAction::Custom(check, _) = check.action {
+        return check(input).unwrap_or_default();
     }
+    let in_section = |section| {
+        let scope = EvaluationContext {
+            input,
+            indexes: &RefCell::default(),
+            section,
+            item: &Value::Null,
+            item_path: "",
+            first_path: "",
+            map_path: "",
+            entry: ("", &Value::Null),
+        };
+        scope.run(check).unwrap_or_default()
+    };
+    input
+        .sections
+        .iter()
+        .copied()
+        .flat_map(in_section)
+        .collect()
 }
 
 /// The input and the variables of the enclosing loops.
 struct EvaluationContext<'a> {
-    input: &'a EvaluationInput<'a>,
+    input: &'a RuleInput<'a>,
     indexes: &'a RefCell<BTreeMap<&'static str, BTreeSet<String>>>,
     section: &'a str,
     item: &'a Value,
@@ -76,6 +71,7 @@ impl EvaluationContext<'_> {
                 let found = self.text(found).unwrap_or_default();
                 results.push(vec![Violation::new(self.path(path), found)]);
             }
+            CheckAction::Custom(..) => {}
             CheckAction::Group(checks) => {
                 results.extend(checks.iter().filter_map(|one| self.run(one)));
             }
@@ -123,9 +119,7 @@ impl EvaluationContext<'_> {
             UntypedExpression::Field(FieldType::Text, path) => display(&self.field(path)).into(),
             UntypedExpression::Field(FieldType::Json, path) => self.field(path),
             UntypedExpression::Helper(name) => (self.input.helper)(&self.path(name))?.into(),
-            UntypedExpression::FullName(chart) => {
-                full_name(chart, &self.input.release?.name).into()
-            }
+            UntypedExpression::FullName => self.input.full_name.clone()?.into(),
             UntypedExpression::ReleaseName => self.input.release?.name.as_str().into(),
             UntypedExpression::ReleaseNamespace => self.input.release?.namespace.as_str().into(),
             UntypedExpression::Section => self.section.into(),
@@ -192,7 +186,9 @@ impl EvaluationContext<'_> {
         match path.strip_prefix("{item}.") {
             Some(rest) => at(self.item, &self.path(rest)).cloned().unwrap_or_default(),
             None if path == "{item}" => self.item.clone(),
-            None => (self.input.field)(&self.path(path)),
+            None => at(self.input.values, &self.path(path))
+                .cloned()
+                .unwrap_or_default(),
         }
     }
 

@@ -18,7 +18,7 @@ pub(crate) enum UntypedExpression {
     Literal(&'static str),
     Field(FieldType, &'static str),
     Helper(&'static str),
-    FullName(&'static str),
+    FullName,
     ReleaseName,
     ReleaseNamespace,
     Section,
@@ -119,15 +119,13 @@ pub(crate) const fn literal(value: &'static str) -> Text {
 }
 
 /// A number that the chart's manifests also compute. Helm gets it from the named template
-/// `CHART.NAME`, and Rust from the function passed as the second argument of `rule!`.
+/// `CHART.NAME`, and Rust from `ChartValues::helper`.
 pub(crate) const fn helper(name: &'static str) -> Int {
     typed(UntypedExpression::Helper(name))
 }
 
 /// The prefix of the release's object names.
-pub(crate) const fn full_name(chart: &'static str) -> Text {
-    typed(UntypedExpression::FullName(chart))
-}
+pub(crate) const FULL_NAME: Text = typed(UntypedExpression::FullName);
 
 pub(crate) const fn all(conditions: &'static [Bool]) -> Bool {
     typed(UntypedExpression::All(conditions))

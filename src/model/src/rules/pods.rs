@@ -5,7 +5,7 @@ use super::prelude::*;
 /// Refuses duplicate and reserved environment variables. `$is_reserved` is a condition on `ITEM_NAME`.
 macro_rules! environment_is_distinct {
     ($allowed:literal, $sections:expr, $examples:expr $(, $is_reserved:expr)? $(,)?) => {
-        RuleSpec {
+        Rule {
             id: "environment-is-distinct",
             allowed: $allowed,
             hint: "remove or rename the variable",
@@ -30,20 +30,17 @@ macro_rules! environment_is_distinct {
 
 macro_rules! volumes_are_distinct {
     ($reserved:expr, $sections:expr, $examples:expr $(,)?) => {
-        RuleSpec {
+        Rule {
             id: "volumes-are-distinct",
-            allowed: static_str!(ConstStringBuilder::listing(
-                "each name once, and none of the reserved names ",
-                $reserved,
-                ", "
-            )),
+            allowed: "each name once, and none of the reserved names ",
             hint: "rename the volume and its mounts",
             check: each_keyed(
                 "{section}.pod.volumes",
                 ITEM_NAME,
                 &report("{item}", ITEM_NAME)
                     .when(&[any(&[IS_REPEATED, ITEM_NAME.is_in($reserved)])]),
-            ),
+            )
+            .listing($reserved),
             sections: $sections,
             examples: $examples,
         }
@@ -53,18 +50,15 @@ macro_rules! volumes_are_distinct {
 macro_rules! mounts_are_not_owned {
     ($reserved:expr, $sections:expr, $examples:expr $(,)?) => {{
         const PATH: Text = text("{item}.mountPath");
-        RuleSpec {
+        Rule {
             id: "mounts-are-not-owned",
-            allowed: static_str!(ConstStringBuilder::listing(
-                "directories other than ",
-                $reserved,
-                " and "
-            )),
+            allowed: "directories other than ",
             hint: "change mountPath; the chart already mounts a volume there",
             check: each(
                 "{section}.pod.volumeMounts",
                 &report("{item}", PATH).when(&[PATH.trim_trailing_slashes().is_in($reserved)]),
-            ),
+            )
+            .listing($reserved),
             sections: $sections,
             examples: $examples,
         }
@@ -79,7 +73,7 @@ const VOLUMES: ListKeyIndex = ListKeyIndex {
     key: ITEM_NAME,
 };
 
-pub(crate) const MOUNTED_VOLUMES_EXIST: RuleSpec = RuleSpec {
+pub(crate) const MOUNTED_VOLUMES_EXIST: Rule = Rule {
     id: "mounted-volumes-exist",
     allowed: "the name of a volume in pod.volumes",
     hint: "add the volume to pod.volumes",

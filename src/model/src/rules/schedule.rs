@@ -1,10 +1,10 @@
 //! The part of cron validation that a pattern cannot express.
 
-use serde::Serialize;
-
-use super::select::select;
 use super::shared::{accepted, one_if, refused};
 use super::{Rule, Violation};
+use crate::condition::at;
+use crate::rules::checks::custom;
+use serde_json::Value;
 
 /// The Helm equivalent of [`descending`], for a template expression and its path.
 macro_rules! descending_template {
@@ -25,40 +25,31 @@ pub(crate) use descending_template;
 
 /// The rule that cron ranges must ascend, because Kubernetes rejects a CronJob with a descending
 /// range.
-pub(crate) const fn ranges_ascend<V: Serialize>() -> Rule<V> {
-    Rule {
-        id: "schedule-ranges-ascend",
-        allowed: "cron ranges from a lower to a higher value",
-        hint: "split a range that wraps around, such as 22-2, into 22-23,0-2",
-        check: |subject| {
-            let schedule = select(subject.values, "selfHealing.schedule");
-            descending(
-                "selfHealing.schedule",
-                schedule.as_str().unwrap_or_default(),
-            )
-        },
-        template: descending_template!("(.Values.selfHealing).schedule", "selfHealing.schedule"),
-        sections: &[""],
-        examples: const {
-            &[
-                accepted(
-                    r#"{"selfHealing":{"enabled":true,"schedule":"0-30/5 08-17 * feb-Apr SUN-FRI"}}"#,
-                ),
-                refused(
-                    r#"{"selfHealing":{"enabled":true,"schedule":"0 22-2 * * *"}}"#,
-                    &["selfHealing.schedule"],
-                ),
-                refused(
-                    r#"{"selfHealing":{"enabled":true,"schedule":"0 0 * * SAT-SUN"}}"#,
-                    &["selfHealing.schedule"],
-                ),
-            ]
-        },
-    }
-}
+pub(crate) const RANGES_ASCEND: Rule = Rule {
+    id: "schedule-ranges-ascend",
+    allowed: "cron ranges from a lower to a higher value",
+    hint: "split a range that wraps around, such as 22-2, into 22-23,0-2",
+    check: custom(
+        |subject| Some(descending(subject.values, "selfHealing.schedule")),
+        descending_template!("(.Values.selfHealing).schedule", "selfHealing.schedule"),
+    ),
+    sections: &[""],
+    examples: &[
+        accepted(r#"{"selfHealing":{"enabled":true,"schedule":"0-30/5 08-17 * feb-Apr SUN-FRI"}}"#),
+        refused(
+            r#"{"selfHealing":{"enabled":true,"schedule":"0 22-2 * * *"}}"#,
+            &["selfHealing.schedule"],
+        ),
+        refused(
+            r#"{"selfHealing":{"enabled":true,"schedule":"0 0 * * SAT-SUN"}}"#,
+            &["selfHealing.schedule"],
+        ),
+    ],
+};
 
 /// A violation if the schedule has a range that ends before it starts.
-pub(crate) fn descending(path: &str, schedule: &str) -> Vec<Violation> {
+pub(crate) fn descending(values: &Value, path: &str) -> Vec<Violation> {
+    let schedule = at(values, path).and_then(Value::as_str).unwrap_or_default();
     let number = |word: &str| {
         let position = |names: &str| {
             names

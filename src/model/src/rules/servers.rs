@@ -1,13 +1,7 @@
-//! Building blocks for the rules that the charts with servers have for fields outside their values structs. These rules therefore read all
-//! values as JSON. The macros expect `rules::prelude` to be in scope.
-
-use serde_json::Value;
+//! Building blocks for the rules of the charts with servers. The macros expect `rules::prelude` to be in scope.
 
 use super::prelude::*;
 
-/// The prefix of the release's object names. The chart name is empty, because `ChartModel::check` passes the release as `RELEASE/FULLNAME`,
-/// which already contains the prefix.
-const FULL_NAME: Text = full_name("");
 pub(crate) const PREFIX: Text = message!("{}-", FULL_NAME);
 pub(crate) const ROLE: Text = text("{item}.role");
 
@@ -26,7 +20,7 @@ macro_rules! is_owned {
 /// is one of the chart's own Services.
 macro_rules! service_names_are_free {
     ($role:literal, $owned:expr) => {
-        json_rule!(RuleSpec {
+        Rule {
             id: "service-names-are-free",
             allowed: "each name once, and none that the chart uses for its own Services",
             hint: "remove the entry or choose another name; to free the name in a new release, set fullnameOverride",
@@ -43,7 +37,7 @@ macro_rules! service_names_are_free {
                     &["extraServices[1].name"],
                 ),
             ],
-        })
+        }
     };
 }
 
@@ -65,7 +59,7 @@ const IS_JOB_ACCOUNT: Bool = is_owned!(
         "transfer"
     ]
 );
-pub(crate) const SERVICE_ACCOUNT_IS_FREE: Rule<Value> = json_rule!(RuleSpec {
+pub(crate) const SERVICE_ACCOUNT_IS_FREE: Rule = Rule {
     id: "service-account-is-free",
     allowed: "a name that the chart does not use for its Jobs",
     hint: "choose another name, or leave it empty",
@@ -75,12 +69,12 @@ pub(crate) const SERVICE_ACCOUNT_IS_FREE: Rule<Value> = json_rule!(RuleSpec {
         accepted(r#"{"serviceAccount":{"name":"backup"}}"#),
         refused(
             r#"{"fullnameOverride":"a","serviceAccount":{"name":"a-after"}}"#,
-            &["serviceAccount.name"]
+            &["serviceAccount.name"],
         ),
     ],
-});
+};
 
-pub(crate) const ENV_FROM_HAS_ONE_SOURCE: RuleSpec = RuleSpec {
+pub(crate) const ENV_FROM_HAS_ONE_SOURCE: Rule = Rule {
     id: "env-from-has-one-source",
     allowed: "either configMapRef or secretRef in each entry",
     hint: "write one entry for each ConfigMap or Secret",
@@ -101,13 +95,12 @@ pub(crate) const ENV_FROM_HAS_ONE_SOURCE: RuleSpec = RuleSpec {
         ),
     ],
 };
-pub(crate) const SERVER_ENV_FROM: Rule<Value> = json_rule!(ENV_FROM_HAS_ONE_SOURCE);
 
 /// Refuses `stopped: true` if that would lose data. `$volatile` is the condition under which data is lost, `$related` lists the fields that
 /// it reads, and `$example` has example values that meet it.
 macro_rules! stop_keeps_data {
     ($volatile:expr, $related:expr, $example:literal) => {
-        json_rule!(RuleSpec {
+        Rule {
             id: "stop-keeps-data",
             allowed: "true only if the data is on volumes that outlive the pods",
             hint: "keep the release running, or set allowDataLossOnStop to true to start empty later",
@@ -120,7 +113,7 @@ macro_rules! stop_keeps_data {
                 accepted(concat!(r#"{"stopped":true,"allowDataLossOnStop":true,"#, $example, "}")),
                 refused(concat!(r#"{"stopped":true,"#, $example, "}"), &["stopped"]),
             ],
-        })
+        }
     };
 }
 
@@ -132,7 +125,7 @@ pub(crate) const CONNECTION_USER: Text = text("connectionSecret.user");
 /// declare the user `a`.
 macro_rules! connection_user_is_declared {
     ($allowed:literal, $is_usable:expr, $example:literal) => {
-        json_rule!(RuleSpec {
+        Rule {
             id: "connection-user-is-declared",
             allowed: $allowed,
             hint: "correct the name or declare the user; leave it empty for the administrator",
@@ -151,15 +144,15 @@ macro_rules! connection_user_is_declared {
                         $example,
                         "}"
                     ),
-                    &["connectionSecret.user"]
+                    &["connectionSecret.user"],
                 ),
             ],
-        })
+        }
     };
 }
 
 const ISSUER_KIND: Text = text("tls.issuerRef.kind");
-pub(crate) const ISSUER_KIND_EXISTS: Rule<Value> = json_rule!(RuleSpec {
+pub(crate) const ISSUER_KIND_EXISTS: Rule = Rule {
     id: "issuer-kind-exists",
     allowed: "Issuer or ClusterIssuer in the group cert-manager.io",
     hint: "correct the kind, or set tls.issuerRef.group to that of the external issuer",
@@ -170,13 +163,13 @@ pub(crate) const ISSUER_KIND_EXISTS: Rule<Value> = json_rule!(RuleSpec {
     sections: &[""],
     examples: &[
         accepted(
-            r#"{"tls":{"issuerRef":{"name":"a","kind":"StepIssuer","group":"certmanager.step.sm"}}}"#
+            r#"{"tls":{"issuerRef":{"name":"a","kind":"StepIssuer","group":"certmanager.step.sm"}}}"#,
         ),
         refused(
             r#"{"tls":{"issuerRef":{"name":"a","kind":"Clusterissuer"}}}"#,
-            &["tls.issuerRef.kind"]
+            &["tls.issuerRef.kind"],
         ),
     ],
-});
+};
 
 pub(crate) use {connection_user_is_declared, is_owned, service_names_are_free, stop_keeps_data};

@@ -2,11 +2,8 @@
 
 use serde_json::Value;
 
-use super::select::select;
 use super::*;
-use crate::condition::at;
 use crate::model::{ChartModel, ChartValues};
-use crate::redis_cluster;
 
 /// Lays values over others.
 pub(crate) fn lay_over(base: &mut Value, over: Value) {
@@ -21,9 +18,9 @@ pub(crate) fn lay_over(base: &mut Value, over: Value) {
 }
 
 /// Checks name fields and enum values as strings, which the compiler cannot verify.
-fn operands_match_the_schema(rule: &RuleText, description: &ChartDescription) {
+fn operands_match_the_schema(rule: &Rule, description: &ChartDescription) {
     for section in rule.sections {
-        let template = rule.template.replace("<< section >>", section);
+        let template = rule.template().replace("<< section >>", section);
         let calls = |start| {
             let calls = template.split(start).skip(1);
             calls.map(|call: &str| call.split(')').next().unwrap())
@@ -46,7 +43,7 @@ fn operands_match_the_schema(rule: &RuleText, description: &ChartDescription) {
 }
 
 #[test]
-fn the_rules_about_manifest_fields_match_the_schema_too() {
+fn all_rules_match_the_schema() {
     for model in &crate::charts::MODELS {
         let description = model.description().unwrap();
         for rule in model.rules() {
@@ -60,21 +57,26 @@ fn the_rules_about_manifest_fields_match_the_schema_too() {
 fn a_misspelled_enum_value_is_detected() {
     use super::prelude::*;
     const MODE: Text = text("persistence.storage.mode");
-    let rule: Rule<crate::redis::Values> = rule!(RuleSpec {
+    const RULE: Rule = Rule {
         check: reject(MODE).when(&[MODE.is("Emptydir")]),
         ..common::TLS_HAS_CERTIFICATES
-    });
+    };
     let description = ChartModel::of::<crate::redis::Values>()
         .description()
         .unwrap();
-    operands_match_the_schema(&rule.text(), &description);
+    operands_match_the_schema(&RULE, &description);
 }
 
 /// Each rule of a chart names the paths of its examples, and no other rule does.
 pub(crate) fn examples_hold<V: ChartValues>() {
-    let description = ChartModel::of::<V>().description().unwrap();
-    for rule in V::RULES.iter().chain(V::ADVISORIES) {
-        operands_match_the_schema(&rule.text(), &description);
+    let model = ChartModel::of::<V>();
+    let description = model.description().unwrap();
+    for rule in model
+        .rules()
+        .into_iter()
+        .chain(V::ADVISORIES.iter().copied())
+    {
+        operands_match_the_schema(&rule, &description);
         assert!(
             rule.examples.iter().any(|example| example.paths.is_empty()),
             "{}",
@@ -90,18 +92,15 @@ pub(crate) fn examples_hold<V: ChartValues>() {
         for example in rule.examples {
             let mut values = serde_json::to_value(V::default()).unwrap();
             lay_over(&mut values, serde_json::from_str(example.values).unwrap());
-            let values: V = serde_json::from_value(crate::manifest::strip(&values)).unwrap();
+            let values =
+                serde_json::to_value(serde_json::from_value::<V>(values).unwrap()).unwrap();
             let release = HelmRelease {
                 name: example.release.to_owned(),
                 namespace: "shop".to_owned(),
             };
-            let subject = RuleInput {
-                values: &values,
-                release: Some(&release),
-            };
-            let mut findings = check(V::RULES, &subject, &description).unwrap();
+            let mut findings = model.check(&values, Some(&release), &description);
             if V::ADVISORIES.iter().any(|advisory| advisory.id == rule.id) {
-                findings.extend(check(V::ADVISORIES, &subject, &description).unwrap());
+                findings.extend(model.advise(&values, &description));
             }
             let found: Vec<(&str, &str)> = findings
                 .iter()
@@ -109,7 +108,6 @@ pub(crate) fn examples_hold<V: ChartValues>() {
                 .collect();
             for related in findings.iter().flat_map(|finding| &finding.related) {
                 let pointer = related.path.replace(['.', '['], "/").replace(']', "");
-                let values = serde_json::to_value(&values).unwrap();
                 let value = values.pointer(&format!("/{pointer}"));
                 assert!(value.is_some(), "{} because of {}", rule.id, related.path);
             }
@@ -117,19 +115,5 @@ pub(crate) fn examples_hold<V: ChartValues>() {
                 example.paths.iter().map(|path| (rule.id, *path)).collect();
             assert_eq!(found, expected, "{} with {}", rule.id, example.values);
         }
-    }
-}
-
-#[test]
-fn every_field_has_the_same_value_as_in_the_whole_document() {
-    let values = redis_cluster::Values::default();
-    let whole = serde_json::to_value(&values).unwrap();
-    for field in ChartModel::of::<redis_cluster::Values>()
-        .description()
-        .unwrap()
-        .fields()
-    {
-        let expected = at(&whole, field.path).cloned().unwrap_or_default();
-        assert_eq!(select(&values, field.path), expected, "{}", field.path);
     }
 }

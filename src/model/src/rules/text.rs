@@ -3,10 +3,10 @@
 //! YAML treats U+0085, U+2028 and U+2029 as line breaks, but Helm's `nindent` does not, so the text after them escapes its
 //! indentation. Other non-printable characters make `toYaml` silently return nothing.
 
-use serde::Serialize;
 use serde_json::Value;
 
 use super::{Rule, RuleTestCase, Violation};
+use crate::rules::checks::custom;
 
 /// Whether YAML reads the character as a line break or rejects it, although JSON may leave it unescaped.
 #[must_use]
@@ -18,27 +18,25 @@ pub const fn breaks_yaml(character: char) -> bool {
 }
 
 /// Refuses any string or key in the values with a character that could break the structure of a manifest or configuration file.
-pub(crate) const fn text_is_printable<V: Serialize>(examples: &'static [RuleTestCase]) -> Rule<V> {
+pub(crate) const fn text_is_printable(examples: &'static [RuleTestCase]) -> Rule {
     Rule {
         id: "text-is-printable",
         allowed: "text without control characters or Unicode line separators",
         hint: "remove the character; it is usually invisible, so retype the value",
-        check: |subject| {
-            let mut violations = Vec::new();
-            visit(
-                "",
-                &serde_json::to_value(subject.values).unwrap_or_default(),
-                &mut violations,
-            );
-            violations
-        },
-        template: r#"{{- include "<< chart >>.unprintable" (list "" (omit .Values "global")) }}"#,
+        check: custom(
+            |subject| {
+                let mut violations = Vec::new();
+                visit("", subject.values, &mut violations);
+                Some(violations)
+            },
+            r#"{{- include "<< chart >>.unprintable" (list "" (omit .Values "global")) }}"#,
+        ),
         sections: &[""],
         examples,
     }
 }
 
-pub(super) fn visit(path: &str, value: &Value, violations: &mut Vec<Violation>) {
+fn visit(path: &str, value: &Value, violations: &mut Vec<Violation>) {
     match value {
         Value::String(text) => violations.extend(violation(path, text)),
         Value::Array(items) => {

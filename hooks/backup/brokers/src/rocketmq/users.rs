@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_backup::Result;
 use midships_client_rocketmq::{Client, Credentials};
 use midships_engine::step::Problem;
-use midships_model::manifest::values::DeclaredUser;
+use midships_model::rocketmq::access_control::DeclaredUser;
 use secrecy::{ExposeSecret, SecretString};
 use serde_json::{Value, json};
 

@@ -9,9 +9,9 @@ use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_client_rabbitmq::portability::default_queue_type;
 use midships_engine::step::Problem;
 use midships_model::change::FieldChange;
-use midships_model::manifest::values::ManifestValues;
 use midships_model::rabbitmq::topology::DEFAULT_VHOST;
 use midships_model::rabbitmq::{MANAGEMENT_PORT, Values};
+use midships_model::view::ReleaseValues;
 use serde_json::{Value, json};
 
 use super::nodes::NodeClient;
@@ -164,12 +164,12 @@ impl RemovedVhosts {
     /// Finds the virtual hosts that a rollback removes from the values and that may have had queues
     /// before they were listed. That is the default virtual host, or any if the applied revision
     /// allowed changing the default queue type.
-    pub(crate) fn of(values: &Values, changes: &[FieldChange], applied: &ManifestValues) -> Self {
+    pub(crate) fn of(values: &Values, changes: &[FieldChange], applied: ReleaseValues<'_>) -> Self {
         let removed = entries(changes, "topology.vhosts")
             .into_iter()
             .filter(|(_, new)| new.is_null());
         let existed = |name: &String| {
-            name == DEFAULT_VHOST || applied.topology.allow_default_queue_type_change
+            name == DEFAULT_VHOST || applied.topology().allow_default_queue_type_change()
         };
         Self {
             names: removed

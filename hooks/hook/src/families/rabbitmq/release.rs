@@ -6,9 +6,9 @@ use std::rc::Rc;
 use midships_engine::runner::PlanningTime;
 use midships_engine::step::{Operation, Problem};
 use midships_model::change::FieldChange;
-use midships_model::manifest::values::ManifestValues;
 use midships_model::rabbitmq;
 use midships_model::rabbitmq::security::SecretSource;
+use midships_model::view::ReleaseValues;
 use midships_operations_guards::DeclaredStatefulSet;
 use midships_operations_rabbitmq::DesiredRelease;
 use midships_operations_rabbitmq::release::{self, RabbitmqOperation};
@@ -110,7 +110,7 @@ impl Release for RabbitmqRelease {
     fn leftovers(
         &self,
         changes: &[FieldChange],
-        applied: &ManifestValues,
+        applied: ReleaseValues<'_>,
         access: &SecretMounts,
     ) -> Result<RollbackLeftovers, Failure> {
         let (values, mut found) = (&self.file.values, leftovers::of(changes));
@@ -131,14 +131,14 @@ impl Release for RabbitmqRelease {
     fn check_changes(
         &self,
         changes: &[FieldChange],
-        applied: Option<&ManifestValues>,
+        applied: Option<ReleaseValues<'_>>,
         access: &SecretMounts,
     ) -> Result<(), Failure> {
         let wanted = queue_types::DesiredQueueTypes::of(&self.file.values, changes);
         // Ignore `allowDefaultQueueTypeChange` if it was already on in the applied revision. It was
         // set for an earlier change, and must not allow this one.
         let is_stale = wanted.is_changed
-            && applied.is_some_and(|it| it.topology.allow_default_queue_type_change);
+            && applied.is_some_and(|it| it.topology().allow_default_queue_type_change());
         if self.allows_type_change && !is_stale || wanted.is_empty() {
             return Ok(());
         }

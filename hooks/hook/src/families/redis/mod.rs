@@ -97,15 +97,11 @@ impl FamilyCommand for RedisCommand {
 }
 
 pub(crate) fn desired(file: &DesiredFile) -> Result<DesiredRelease, Error> {
-    let mut desired = match file.chart() {
+    Ok(match file.chart() {
         redis::CHART => DesiredRelease::of_single(&file.typed()?, file.revision),
-        redis_cluster::CHART => DesiredRelease::of(&file.typed()?, file.revision)
-            .redirecting(file.rendering.values.shards)
-            .at_site(&file.rendering.values.replication),
+        redis_cluster::CHART => DesiredRelease::of(&file.typed()?, file.revision),
         _ => DesiredRelease::of_watched(&file.typed()?, file.revision),
-    };
-    desired.requirements.allows_unsafe_streams = file.rendering.values.streams.allow_unsafe_streams;
-    Ok(desired)
+    })
 }
 
 #[cfg(test)]

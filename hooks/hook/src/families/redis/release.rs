@@ -277,7 +277,7 @@ impl Release for DesiredRelease {
             RedisAdapter::new(credentials, encryption).of_release(&desired),
             (desired.namespace.clone(), desired.full_name.clone()),
         );
-        let replication = context.manifest.replication.clone();
+        let replication = desired.site.clone();
         context.session((&place.0, &place.1), adapter, move |phase| {
             let phase = phase.around_an_upgrade();
             PhaseOperations {

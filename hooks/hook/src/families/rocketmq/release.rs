@@ -7,9 +7,9 @@ use std::rc::Rc;
 use midships_engine::runner::PlanningTime;
 use midships_engine::step::Problem;
 use midships_model::change::FieldChange;
-use midships_model::manifest::values::ManifestValues;
 use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
 use midships_model::rocketmq::conversion;
+use midships_model::view::ReleaseValues;
 use midships_model::view::ReleaseValues;
 use midships_operations_guards::DeclaredStatefulSet;
 use midships_operations_members::MemberRequest;
@@ -106,7 +106,7 @@ impl Release for DesiredRelease {
     fn leftovers(
         &self,
         changes: &[FieldChange],
-        _: &ManifestValues,
+        _: ReleaseValues<'_>,
         _: &SecretMounts,
     ) -> Result<RollbackLeftovers, Failure> {
         Ok(leftovers::of(changes))
@@ -130,7 +130,7 @@ impl Release for DesiredRelease {
     fn check_changes(
         &self,
         changes: &[FieldChange],
-        _: Option<&ManifestValues>,
+        _: Option<ReleaseValues<'_>>,
         _: &SecretMounts,
     ) -> Result<(), Failure> {
         let paths = conversion::conflicts(changes);
@@ -252,7 +252,6 @@ impl Release for DesiredRelease {
         let place = desired.place();
         let (namespace, full_name) = (place.0.to_owned(), place.1.to_owned());
         let consents_to_loss = context.given_up.is_some();
-        let clients_have_access = context.manifest.clients.clients_have_access;
         let stores = store_operations(&desired, family.clone(), Some(context));
         let users = match &desired {
             DesiredRelease::Rocketmq { file } if context.is_run && !is_delete => {
@@ -264,7 +263,7 @@ impl Release for DesiredRelease {
             block_on(users.check())??;
         }
         let session = context.session((&namespace, &full_name), family, move |phase| {
-            work(&desired, phase, consents_to_loss, clients_have_access)
+            work(&desired, phase, consents_to_loss)
         })?;
         Ok(match stores {
             Some(stores) => Box::new(SessionWithStoreRepairs {
@@ -315,9 +314,7 @@ fn store_operations(
         restores: RestorePlanner::new(
             file.desired(),
             context.and_then(|context| context.given_up.cloned()),
-            context.map_or_else(Vec::new, |context| {
-                context.manifest.brokers.discard_groups.clone()
-            }),
+            file.values.brokers.discard_groups.clone(),
         ),
         namespace: file.namespace.clone(),
         servers,
@@ -329,7 +326,6 @@ fn work(
     wanted: &DesiredRelease,
     phase: Phase,
     consents_to_loss: bool,
-    clients_have_access: bool,
 ) -> PhaseOperations<RocketmqStep> {
     let mut work = PhaseOperations {
         operations: Vec::new(),
@@ -338,7 +334,7 @@ fn work(
     };
     match (wanted, phase.around_an_upgrade()) {
         (DesiredRelease::Rocketmq { file }, Some(phase)) => {
-            let extra = &file.manifest.name_servers.extra_addresses;
+            let extra = &file.values.name_servers.extra_addresses;
             let extra_name_servers: Vec<_> = extra.iter().map(|it| it.0.clone()).collect();
             let mut desired = file.desired();
             if !desired.own_name_servers.is_empty() && !extra_name_servers.is_empty() {
@@ -365,12 +361,11 @@ fn work(
             if wishes.len() > 1 {
                 work.surveys = PlanningTime::First;
             }
-            work.operations.extend(wishes.into_iter().map(|wish| {
-                Box::new(TransferTopic::new(TransferRequest {
-                    clients_have_access,
-                    ..wish
-                })) as _
-            }));
+            work.operations.extend(
+                wishes
+                    .into_iter()
+                    .map(|wish| Box::new(TransferTopic::new(wish)) as _),
+            );
         }
         _ => {}
     }
@@ -427,7 +422,6 @@ mod tests {
     fn each_phase_has_the_operations_of_its_chart() {
         let file = Box::new(super::super::wanted::ClusterValues {
             file: from_value(document()).unwrap(),
-            manifest: midships_model::manifest::values::ManifestValues::default(),
             creates_secrets: false,
             revision: None,
         });
@@ -435,7 +429,7 @@ mod tests {
         let transfer =
             DesiredRelease::TopicTransfer(Box::new(from_value(transfer_document()).unwrap()));
         let names = |wanted, phase| -> Vec<&str> {
-            let operations = work(wanted, phase, false, false).operations;
+            let operations = work(wanted, phase, false).operations;
             operations
                 .iter()
                 .map(|operation| operation.name())
@@ -449,7 +443,7 @@ mod tests {
             assert_eq!(names(&transfer, phase), ["transfer_topic"]);
         }
         let prints = [Phase::After, Phase::Delete].map(|phase| {
-            let operations = work(&transfer, phase, false, false).operations;
+            let operations = work(&transfer, phase, false).operations;
             operations[0].fingerprint()
         });
         assert_ne!(prints[0], prints[1], "the end of a release takes back");

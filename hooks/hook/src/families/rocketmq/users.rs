@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use midships_backup_brokers::rocketmq::users::{self, User};
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
-use midships_model::manifest::values::DeclaredUser;
+use midships_model::rocketmq::access_control::DeclaredUser;
 use midships_model::rocketmq::access_control::{ACCOUNTS_KEY, SECRET_KEY};
 use midships_operations_rocketmq::Broker;
 
@@ -64,7 +64,7 @@ impl DeclaredUsers {
         servers: &RocketmqAdapter,
         context: &RunContext<'_>,
     ) -> Option<Self> {
-        let (values, declared) = (&file.values, &file.manifest.access_control.users);
+        let (values, declared) = (&file.values, &file.values.access_control.users);
         let (Some(administrator), Some(mount)) =
             (servers.credentials(), &context.access.credentials)
         else {

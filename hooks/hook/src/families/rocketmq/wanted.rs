@@ -2,7 +2,6 @@
 
 use std::ops::Deref;
 
-use midships_model::manifest::values::ManifestValues;
 use midships_model::{rocketmq, rocketmq_topic_transfer};
 
 use crate::input::desired::{DesiredFile, Error};
@@ -12,8 +11,6 @@ use crate::input::desired::{DesiredFile, Error};
 pub(crate) struct ClusterValues {
     /// The typed contents of `desired.json`.
     pub file: rocketmq::Desired,
-    /// The values that `desired.json` omits.
-    pub manifest: ManifestValues,
     /// Whether Secrets that the values name may be created only when Helm applies the manifests.
     pub creates_secrets: bool,
     /// The Helm revision, if known.
@@ -25,7 +22,6 @@ impl ClusterValues {
     pub(crate) fn read(file: &DesiredFile) -> Result<Self, Error> {
         Ok(Self {
             file: file.typed()?,
-            manifest: file.rendering.values.clone(),
             creates_secrets: file.rendering.creates_secrets,
             revision: file.revision,
         })
@@ -33,11 +29,7 @@ impl ClusterValues {
 
     /// The servers and their addresses.
     pub(crate) fn desired(&self) -> midships_operations_rocketmq::DesiredRelease {
-        midships_operations_rocketmq::DesiredRelease::named(
-            &self.file,
-            self.manifest.brokers.naming,
-            self.revision,
-        )
+        midships_operations_rocketmq::DesiredRelease::of(&self.file, self.revision)
     }
 }
 

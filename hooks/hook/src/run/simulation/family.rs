@@ -10,7 +10,7 @@ use midships_actions::stop_risk::StopRisk;
 use midships_engine::step::{Problem, RequestFailure};
 use midships_engine::world::CommandFault;
 use midships_model::change::FieldChange;
-use midships_model::manifest::values::ManifestValues;
+use midships_model::view::ReleaseValues;
 use midships_operations_guards::DeclaredStatefulSet;
 use midships_operations_members::{Command, GroupKind, ReplicationGroup, ServerInstruction};
 use midships_operations_rocketmq::Phase as Hook;
@@ -182,7 +182,7 @@ impl Release for SimulatedFamily {
     fn leftovers(
         &self,
         _: &[FieldChange],
-        _: &ManifestValues,
+        _: ReleaseValues<'_>,
         _: &SecretMounts,
     ) -> Result<RollbackLeftovers, Failure> {
         Ok(RollbackLeftovers {

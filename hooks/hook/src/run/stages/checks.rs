@@ -52,14 +52,14 @@ pub(crate) fn leftovers(
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
     run.warn(it.describe_return().as_slice());
-    let applied = it.rollout.applied.as_ref();
+    let applied = it.rollout.applied_desired();
     let Some(applied) = applied.filter(|_| it.is_rollback() || it.is_return) else {
         return Ok(());
     };
     let changes = it.changes().unwrap_or_default();
     let found = run
         .release
-        .leftovers(&changes, &applied.rendering.values, run.access)?;
+        .leftovers(&changes, applied.view(), run.access)?;
     run.warn(found.warning().as_slice());
     match found.obstacle {
         // Refuse only if the applied revision was reconciled, so that a failed upgrade can always
@@ -100,7 +100,7 @@ pub(crate) fn deleted_claims(
     let Some(problem) = it.doomed_volume() else {
         return Ok(());
     };
-    let stops = run.file.rendering.is_stopped();
+    let stops = run.file.desired.is_stopped();
     if moves(&it.rollout, &it.live).iter().any(|one| one.is_marked) && !stops {
         // An interrupted volume replacement has deleted the PVC on purpose, and this run resumes
         // it.

@@ -90,7 +90,7 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
             run,
             servers: run
                 .release
-                .members(run.access, run.file.rendering.is_stopped())?,
+                .members(run.access, run.file.desired.is_stopped())?,
             execution: run.execution(),
         })
     }

@@ -22,6 +22,7 @@ mod zones;
 
 use midships_client_kubernetes::Reason;
 use midships_engine::report::Outcome;
+use midships_model::desired::DesiredRelease;
 use midships_operations_members::MemberRequest;
 
 use self::members::SwitchoverAndRebuildRunner;
@@ -117,7 +118,7 @@ fn perform(
         Stage::Preflight => {
             release.preflight(values, access)?;
             if !installation.is_new() {
-                let applied = rollout.applied.as_ref().map(|it| &it.rendering.values);
+                let applied = rollout.applied_desired().map(DesiredRelease::view);
                 release.check_changes(
                     &installation.changes().unwrap_or_default(),
                     applied,

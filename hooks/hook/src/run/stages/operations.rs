@@ -53,7 +53,6 @@ fn connect_within(
     run.env.release(&run.file)?.connect(&RunContext {
         clock: run.env.execution(phase).clock,
         access: run.access,
-        manifest: &run.file.rendering.values,
         phase: Some(phase),
         is_run: true,
         scope,
@@ -90,7 +89,7 @@ fn scope(run: &JobRun<'_, impl Environment>) -> OperationScope {
     let heals_restarts = |InstalledRelease { rollout, .. }: &InstalledRelease| {
         let desired = &rollout.desired;
         run.is_scheduled()
-            && rollout.rendering.heals_restarts()
+            && desired.view().self_healing().restarts()
             // Self-healing restarts pods unattended, so allow that only if a restart loses no data.
             && midships_actions::restart::refusal(&desired.chart, &desired.values).is_none()
             // Restart pods only if the hooks have reconciled the current values. If the hooks were

@@ -160,7 +160,7 @@ fn run_probes(
         name: rollout.object("probe"),
         owners: job.iter().map(reference).collect(),
         is_early,
-        is_stop: rollout.rendering.is_stopped(),
+        is_stop: rollout.desired.is_stopped(),
         is_applied: !is_before,
     };
     let mounts = !is_before && rollout.rendering.pods.is_some();

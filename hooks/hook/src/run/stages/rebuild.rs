@@ -149,8 +149,8 @@ pub(crate) fn discard_stranded(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
-    let healing = &run.file.rendering.values.self_healing;
-    if !healing.rebuild_after_node_loss {
+    let healing = run.file.desired.view().self_healing();
+    if !healing.rebuild_after_node_loss() {
         return Ok(());
     }
     let members = SwitchoverAndRebuildRunner::of(run)?;

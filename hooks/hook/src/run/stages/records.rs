@@ -58,7 +58,7 @@ pub(crate) fn success(env: &impl Environment, it: &InstalledRelease) -> Result<(
 pub(crate) fn reconciled(run: &JobRun<'_, impl Environment>) {
     let env = run.env;
     env.set_mark(degradation::RECONCILED, &run.file.digest);
-    if !run.file.rendering.is_stopped() {
+    if !run.file.desired.is_stopped() {
         env.set_mark(long_stop::STOPPED_AT, "");
     } else if env.mark(long_stop::STOPPED_AT).is_none() {
         let now = env.time().to_string();

@@ -27,21 +27,10 @@ const OBSTACLE: &str = "startObstacle";
 /// How long a stop waits while the number of pods does not change. A large server takes minutes to
 /// save its data.
 const LIMIT: Duration = Duration::from_mins(30);
-/// The sections of the values whose changes can be applied without querying a server.
-const UNCHECKED: [&str; 12] = [
-    "alerts",
-    "backup",
-    "commonAnnotations",
-    "commonLabels",
-    "grafanaDashboard",
-    "hook",
-    "imagePullSecrets",
-    "imageRegistry",
-    "metrics",
-    "networkPolicy",
-    "selfHealing",
-    "serviceMesh",
-];
+/// The top-level values whose changes can be applied without querying a server.
+const UNCHECKED: &str = "alerts allowDataLossOnStop backup checkReplacements clusterAutoscaler commonAnnotations commonLabels \
+    connectionSecret containerSecurityContext extraManifests extraServices grafanaDashboard hook imagePullSecrets imageRegistry logFiles \
+    metrics minimumVolumeSize nameLabel networkPolicy platform podDisruptionBudget podSecurityContext selfHealing serviceAccount stopped";
 
 /// Whether a change can be applied without running servers. Changes of pod settings and resources
 /// are allowed, because the current ones may be what prevents a start.
@@ -53,8 +42,9 @@ fn is_safe(change: &FieldChange) -> bool {
     change.effect == ChangeEffect::Nothing
         || names
             .next()
-            .is_some_and(|section| UNCHECKED.contains(&section))
-        || (names.any(|name| name == "pod" || name == "resources") && !lowers_memory)
+            .is_some_and(|section| UNCHECKED.split(' ').any(|it| it == section))
+        || (names.any(|name| ["pod", "resources", "labels", "annotations"].contains(&name))
+            && !lowers_memory)
 }
 
 /// Whether a change could be the fix that lets the pods of a stopped release start again, although
@@ -95,19 +85,17 @@ fn loses_data(model: &ChartModel, wanted: &Value, description: &ChartDescription
     let mut unconfirmed = wanted.clone();
     (unconfirmed["stopped"], unconfirmed[CONSENT]) = (true.into(), false.into());
     let findings = model.check(&unconfirmed, None, description);
-    findings.map_or(true, |all| {
-        all.iter().any(|it| it.rule == "stop-keeps-data")
-    })
+    findings.iter().any(|it| it.rule == "stop-keeps-data")
 }
 
 /// Refuses a TLS change that is not possible across a stop. This release's servers all start with
 /// the new settings, but those of a linked release do not.
 fn check_tls(change: &FieldChange, it: &InstalledRelease) -> Result<(), Problem> {
-    let applied = it.rollout.applied.as_ref();
-    let old =
-        applied.and_then(|applied| Some(applied.rendering.all_values(applied.desired.as_ref()?)));
-    let new = it.rollout.rendering.all_values(&it.rollout.desired);
-    tls_change::obstacle(&old.unwrap_or_default(), &new).map_or(Ok(()), |(text, _)| {
+    let old = it
+        .rollout
+        .applied_desired()
+        .map_or(&Value::Null, |it| &it.values);
+    tls_change::obstacle(old, &it.rollout.desired.values).map_or(Ok(()), |(text, _)| {
         Err(Problem::new(
             &change.path,
             "this change is not possible now",
@@ -129,7 +117,9 @@ pub(crate) fn check(
         others.retain(|change| !may_remove_obstacle(change));
     }
     check_changes(&others, it.was_stopped())?;
-    let tls_change = tls.iter().find(|it| it.effect != ChangeEffect::Nothing);
+    let tls_change = tls.iter().find(|it| {
+        it.effect != ChangeEffect::Nothing && tls_change::FIELDS.contains(&it.path.as_str())
+    });
     if let Some(change) = tls_change {
         check_tls(change, it)?;
     }
@@ -137,7 +127,7 @@ pub(crate) fn check(
         && !(run.file.rendering.creates_secrets && late_secrets::is_empty(directory))
         && let Err(problem) = run.release.check_certificate(directory)
     {
-        if !run.file.rendering.is_stopped() || (tls_change.is_some() && !it.was_stopped()) {
+        if !run.file.desired.is_stopped() || (tls_change.is_some() && !it.was_stopped()) {
             return Err(problem);
         }
         // An emergency stop must not depend on a Secret that it does not change.

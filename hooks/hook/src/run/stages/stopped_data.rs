@@ -61,7 +61,7 @@ pub(crate) fn check_risks(
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
     let changes = it.changes().unwrap_or_default();
-    if !run.file.rendering.is_stopped() && !changes.iter().any(|it| it.path.starts_with("tls.")) {
+    if !run.file.desired.is_stopped() && !changes.iter().any(|it| it.path.starts_with("tls.")) {
         return Ok(());
     }
     let ((release, access), pods) = (running(run)?, &it.live.pods);

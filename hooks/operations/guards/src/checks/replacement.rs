@@ -29,7 +29,7 @@ pub fn replacements<'a>(
     checks_install: bool,
 ) -> serde_json::Result<Vec<ReplacementPod<'a>>> {
     let rendering = &rollout.rendering;
-    if rendering.pods.is_none() && !rendering.checks_admission() {
+    if rendering.pods.is_none() && !rollout.desired.checks_admission() {
         return Ok(Vec::new());
     }
     let rendered = rendering.pods.iter().flatten();
@@ -241,7 +241,7 @@ mod tests {
 
     #[test]
     fn the_real_pod_is_checked_after_the_apply() {
-        let mut rollout = example(1, &Value::Null);
+        let mut rollout = example(1, &json!({"checkReplacements": true}));
         rollout.rendering.chart_pods = parse(json!({"server": server("origin:1")}));
         let with = |field: &str, value: Value| {
             let mut pod = server("mirror:1");
@@ -257,7 +257,7 @@ mod tests {
             ["mirror:2"]
         );
         assert!(images(&rollout, &with("hostname", json!("other"))).is_empty());
-        rollout.rendering.manifest.values = parse(json!({"checkReplacements": false}));
+        rollout.desired.values = json!({"checkReplacements": false});
         assert!(images(&rollout, &moved).is_empty());
     }
 

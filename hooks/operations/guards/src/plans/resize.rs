@@ -4,7 +4,7 @@
 
 use k8s_openapi::api::core::v1::PodTemplateSpec;
 
-use super::revisions::{SKIPPED_TEMPLATE, ignore_startup_period};
+use super::revisions::{NEXT_TEMPLATE, SKIPPED_TEMPLATE};
 use crate::objects::{ObjectMetadataAccess, REVISION, is_ready};
 use crate::resources::{ResourcesByContainer, amounts};
 use crate::rollout::HelmRollout;
@@ -16,8 +16,6 @@ use crate::steps::{ObjectKind, TargetObject};
 fn growth(old: &PodTemplateSpec, new: &PodTemplateSpec) -> Option<ResourcesByContainer> {
     let (mut grown, mut new, mut changed) = (old.clone(), new.clone(), ResourcesByContainer::new());
     let (own, wanted) = (grown.spec.as_mut()?, new.spec.as_mut()?);
-    ignore_startup_period(own);
-    ignore_startup_period(wanted);
     // Ignore the grace period, which the chart derives from the memory limit. It cannot change in
     // place, and applies from the next restart.
     own.termination_grace_period_seconds = wanted.termination_grace_period_seconds;
@@ -57,7 +55,9 @@ pub(crate) fn targets(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Ve
             resources,
             // Remove the skipped-template annotation, because the resized pod no longer matches
             // that template.
-            ..TargetObject::new(ObjectKind::Pod, pod).annotated(SKIPPED_TEMPLATE, None)
+            ..TargetObject::new(ObjectKind::Pod, pod)
+                .annotated(SKIPPED_TEMPLATE, None)
+                .annotated(NEXT_TEMPLATE, None)
         })
     });
     targets.collect()

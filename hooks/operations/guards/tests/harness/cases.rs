@@ -28,9 +28,7 @@ pub(crate) fn revision(shards: usize, replicas: usize, rendering: &Value) -> Hel
         "format": 1, "chart": "redis-cluster", "chartVersion": "0.3.0", "release": "r", "namespace": "shop", "fullName": "r",
         "templates": {"server": "new"}, "values": {"hook": {"image": 1}, "persistence": {"storage": {"onScaleIn": "Delete"}}},
     }));
-    let rendering =
-        RenderTimeInput::read(|key| (key == "rendering.json").then(|| rendering.to_string()))
-            .unwrap();
+    let rendering: RenderTimeInput = parse(rendering.clone());
     HelmRollout::new(
         desired,
         rendering,
@@ -465,12 +463,8 @@ fn a_new_hook_image_relabels_only_ready_pods() {
 }
 
 #[test]
-fn a_chart_update_keeps_the_only_copy_and_recreates_a_claim_template() {
-    let mut rollout = revision(
-        1,
-        1,
-        &json!({"keepsPods": true, "legacy": {"values": {"/persistence/storage/className": ""}}}),
-    );
+fn a_chart_update_and_its_rollback_keep_the_only_copy() {
+    let mut rollout = revision(1, 1, &json!({"keepsPods": true}));
     rollout.desired.values["persistence"]["mode"] = json!("None");
     let mut changed = before(rollout.clone());
     changed.desired.values["persistence"]["storage"]["size"] = json!("2Gi");
@@ -489,15 +483,9 @@ fn a_chart_update_keeps_the_only_copy_and_recreates_a_claim_template() {
         &["restarts_skipped"],
         &[],
     );
-    let orphaned = run(
-        GuardStage::Finish,
-        &before(rollout.clone()),
-        marked.clone(),
-        &["stateful_sets_orphaned"],
-        &["StatefulSet/r-0"],
-    );
-    assert_eq!((orphaned.live.sets.len(), orphaned.live.pods.len()), (0, 1));
-
+    let original = marked.live.sets[0]
+        .annotation("midships/template")
+        .to_owned();
     let mut applied = marked;
     annotate(&mut applied, "StatefulSet/r-0", "midships/template", "new");
     applied.live.sets[0]
@@ -513,39 +501,27 @@ fn a_chart_update_keeps_the_only_copy_and_recreates_a_claim_template() {
         &[],
     );
     assert_eq!(end.live.pods[0].label(REVISION), "two");
-}
 
-#[test]
-fn pods_of_an_older_chart_keep_running_when_its_update_is_reverted() {
-    let old = revision(1, 2, &json!({"keepsPods": true}));
-    let mut update = before(old.clone());
-    update.desired.chart_version = "0.4.0".to_owned();
-    let mut start = running(1, 2);
-    for pod in &mut start.live.pods {
-        pod.spec = Some(parse(
-            json!({"containers": [{"name": "server", "startupProbe": {"periodSeconds": 5}}]}),
-        ));
-    }
-    let mut reverted = run(
-        GuardStage::Prepare,
-        &update,
-        start,
-        &["pods_relabeled"],
-        &[],
+    let mut reverted = end;
+    annotate(
+        &mut reverted,
+        "StatefulSet/r-0",
+        "midships/template",
+        &original,
     );
-
-    // The update has labeled the pods with its revision, and the StatefulSet is back at the old one.
-    for pod in &mut reverted.live.pods {
-        pod.metadata.labels = parse(json!({REVISION: "two"}));
-    }
+    reverted.live.sets[0]
+        .status
+        .as_mut()
+        .unwrap()
+        .update_revision = Some("one".to_owned());
     let end = run(
         GuardStage::Prepare,
-        &old,
+        &rollout,
         reverted,
         &["pods_relabeled"],
         &[],
     );
-    assert_eq!(end.live.outdated().count(), 0);
+    assert_eq!(end.live.pods[0].label(REVISION), "one");
 }
 
 #[test]

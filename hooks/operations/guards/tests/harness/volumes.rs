@@ -38,12 +38,7 @@ fn values((class, size): Shape, fields: &Value) -> HelmRollout {
     rollout.desired.values["persistence"]["storage"] =
         json!({"mode": "StorageClass", "className": class, "size": format!("{size}Gi")});
     for (name, value) in fields.as_object().unwrap() {
-        let path = format!("persistence.storage.{name}");
-        rollout
-            .rendering
-            .manifest
-            .values
-            .insert(path, value.clone());
+        rollout.desired.values["persistence"]["storage"][name] = value.clone();
     }
     rollout
 }

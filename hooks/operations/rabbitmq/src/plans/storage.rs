@@ -124,6 +124,7 @@ pub(crate) fn reset_stateful_set(context: &PlanContext<'_>) -> Plan {
         on_uninstall: volume.on_uninstall,
         host_path: String::new(),
         lost_nodes: Vec::new(),
+        claims: volume.claims,
     };
     let mut reset = StatefulSetResets::default();
     reset.consider(

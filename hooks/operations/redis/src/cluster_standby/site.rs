@@ -7,11 +7,11 @@ use midships_client_redis::size::DataSetSize;
 use midships_client_redis::{self as redis, InfoFields, Request};
 use midships_engine::journal::hash;
 use midships_engine::step::{Problem, Verdict};
-use midships_model::manifest::values::ClusterReplication;
 use midships_model::redis::cluster_standby::{
     DataOrigin, FIRST_FENCE, SUFFIX, StandbyProblem, StandbyRecord,
 };
 use midships_model::redis::replication::Role;
+use midships_model::redis_cluster::replication::ClusterReplication;
 use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
 

@@ -204,7 +204,7 @@ impl TransferRequest {
             name_servers: values.name_server_addresses(&file.namespace),
             action,
             keeps_source: values.afterwards == SourceTopicPolicy::KeepReadOnly,
-            clients_have_access: false,
+            clients_have_access: values.clients_have_access,
             ordered: values.ordered_topics,
             messages: values.messages,
             consumers: values.consumers,

@@ -40,9 +40,7 @@ pub(super) fn healthy(chart: &str, values: Value, sets: &[(&str, &str, usize)]) 
         desired: typed(desired),
         digest: "new".to_owned(),
         is_stopped: false,
-        replication: midships_model::manifest::values::ClusterReplication::default(),
-        redirects: midships_model::manifest::values::ClientRedirectFields::default(),
-        naming: midships_model::manifest::values::BrokerNamingScheme::Auto,
+        replication: midships_model::redis_cluster::replication::ClusterReplication::default(),
         revision: Some(2),
         maps: vec![typed(
             json!({"metadata": {"name": format!("r-{chart}-operations")}, "data": {"epoch": "1", "reconciled": "new"}}),

@@ -16,9 +16,7 @@ use midships_client_kubernetes::release::Revision;
 use midships_client_kubernetes::{Client, diagnosis};
 use midships_engine::journal::hash;
 use midships_model::desired::DesiredRelease;
-use midships_model::manifest::values::{
-    BrokerNamingScheme, ClientRedirectFields, ClusterReplication,
-};
+use midships_model::redis_cluster::replication::ClusterReplication;
 use midships_model::view::{Account, ReleaseValues, Thresholds, User};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -68,10 +66,6 @@ pub(super) struct ReleaseSnapshot {
     pub is_stopped: bool,
     /// The `replication` values of a Redis Cluster, which are not part of `desired`.
     pub replication: ClusterReplication,
-    /// The `shards.announceHostnames` value of a Redis Cluster, which is not part of `desired`.
-    pub redirects: ClientRedirectFields,
-    /// The `brokers.naming` value of RocketMQ, which is not part of `desired`.
-    pub naming: BrokerNamingScheme,
     /// The Helm revision that rendered the applied manifests.
     pub revision: Option<u64>,
     /// The hook's ConfigMaps for this release, including the journal and the lease.
@@ -159,15 +153,14 @@ impl ReleaseSnapshot {
             )
         })
         .await;
+        let (replication, is_stopped) = (desired.cluster_replication(), desired.is_stopped());
         let mut seen = Self {
             now: Timestamp::now(),
             context: api.context().map(str::to_owned),
             desired,
             digest: hash(&applied.text),
-            is_stopped: applied.rendering.is_stopped(),
-            naming: applied.rendering.values.brokers.naming,
-            replication: applied.rendering.values.replication.clone(),
-            redirects: applied.rendering.values.shards,
+            is_stopped,
+            replication: replication,
             revision: applied.revision,
             maps,
             pods,

@@ -41,7 +41,7 @@ pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
 fn redirects_to_pod_ips(seen: &ReleaseSnapshot) -> bool {
     seen.desired.chart == redis_cluster::CHART
         && seen.typed().is_ok_and(|file| {
-            let desired = DesiredRelease::of(&file, None).redirecting(seen.redirects);
+            let desired = DesiredRelease::of(&file, None);
             desired.redirects_to_pod_ips()
         })
 }
@@ -106,7 +106,7 @@ mod tests {
             let mut values = json!(redis_cluster::Values::default());
             *values.pointer_mut(pointer).unwrap() = value;
             let mut seen = healthy(redis_cluster::CHART, values, &[]);
-            seen.redirects.announce_hostnames = is_set;
+            seen.desired.values["shards"]["announceHostnames"] = is_set.into();
             let mut found = Diagnosis::default();
             examine(&seen, &mut found);
             let is_found = ids(&found).contains(&"pod-ip-redirects");

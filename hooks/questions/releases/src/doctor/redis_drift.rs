@@ -40,9 +40,7 @@ impl WantedSettings {
     pub(crate) fn of(seen: &ReleaseSnapshot) -> Result<Self> {
         let mut desired = match seen.desired.chart.as_str() {
             redis::CHART => DesiredRelease::of_single(&seen.typed()?, None),
-            redis_cluster::CHART => {
-                DesiredRelease::of(&seen.typed()?, None).at_site(&seen.replication)
-            }
+            redis_cluster::CHART => DesiredRelease::of(&seen.typed()?, None),
             _ => DesiredRelease::of_watched(&seen.typed()?, None),
         };
         if let Some(limit) = LoweredLimit::lowest(&seen.desired.values, seen.current_pods()) {
@@ -65,7 +63,6 @@ impl WantedSettings {
         let enforced = enforced_settings(&desired);
         if !enforced.contains_key(MIN_REPLICAS)
             && !seen.values().replication().role().is_other_than(Role::None)
-            && seen.replication.role == Role::None
         {
             others
                 .entry(MIN_REPLICAS.to_owned())

@@ -102,7 +102,7 @@ pub(super) async fn query(
 ) -> Result<ClusterSnapshot> {
     let (pods, _) = connect(access)?;
     let mut survey = ClusterSnapshot {
-        desired: DesiredRelease::named(&seen.typed()?, seen.naming, None),
+        desired: DesiredRelease::of(&seen.typed()?, None),
         answers: Responses::new(0, BTreeMap::new()),
         certificates: BTreeMap::new(),
     };

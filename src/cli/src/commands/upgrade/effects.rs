@@ -34,7 +34,7 @@ pub(crate) fn of_values(old: &Revision, new: &Revision) -> Result<UpgradePreview
         Some((old, new)) => preview.assess(
             &new.desired.chart,
             [&old.desired.chart_version, &new.desired.chart_version],
-            [&old.all_values(), &new.all_values()],
+            [&old.desired.values.clone(), &new.desired.values.clone()],
         ),
         None => preview.assess(
             new.chart(),
@@ -98,7 +98,7 @@ pub(crate) fn add_objects(
     if let Some(input) = input.filter(|_| !pods.restart.is_empty()) {
         preview.pause = charts::product(&input.desired.chart).map(|product| product.restart_pause);
         add_restart_risks(&input, &pods.restarting_components, preview);
-        if input.rendering.checks_admission() {
+        if input.desired.checks_admission() {
             preview.notes.push(
                 "The pre-upgrade Job also tests whether the new pods are admitted, fit and get their images, and may refuse them.".to_owned(),
             );
@@ -123,7 +123,7 @@ fn add_restart_risks(
     components: &BTreeSet<String>,
     preview: &mut UpgradePreview,
 ) {
-    let old = input.all_values();
+    let old = input.desired.values.clone();
     let mut new = old.clone();
     for (component, group) in [("server", "server"), ("broker", "brokers")] {
         if components.contains(component) {

@@ -160,7 +160,7 @@ impl<'a> HelmUpgrade<'a> {
             return;
         };
         let old = &live.input;
-        let plan = if old.rendering.is_stopped() || new.rendering.is_stopped() {
+        let plan = if old.desired.is_stopped() || new.desired.is_stopped() {
             Err(problem(
                 "it makes other checks for a release that stops or is stopped",
             ))

@@ -109,7 +109,7 @@ pub(crate) fn preview(
     for (keys, input) in &placed {
         *keys
             .iter()
-            .fold(&mut current, |values, key| &mut values[key]) = input.all_values();
+            .fold(&mut current, |values, key| &mut values[key]) = input.desired.values.clone();
     }
     let mut change = changed(&current)?;
     let is_named = |keys: &[String]| keys.first().is_none_or(|key| change.get(key).is_some());
@@ -123,7 +123,7 @@ pub(crate) fn preview(
             )));
         };
         change = keys.iter().rfold(
-            changed(&input.all_values())?,
+            changed(&input.desired.values.clone())?,
             |values, key| json!({ key: values }),
         );
     }

@@ -27,27 +27,31 @@ fn admits_internal_user(values: &Values, key: &str) -> bool {
     !key.contains(".authz") && (is_internal(key) || is_cached)
 }
 
-pub(super) const HOOK_CAN_LOG_IN: Rule<Values> = Rule {
+pub(super) const HOOK_CAN_LOG_IN: Rule = Rule {
     id: "hook-can-log-in",
     allowed: "settings that let the internal user midships log in with its password",
     hint: "add the internal backend, as in auth_backends.2: internal, and do not restrict \
         midships to loopback; upgrades and rollbacks need that user",
-    check: |subject| {
-        let configuration = &subject.values.tuning.configuration;
-        let is_backend = |key: &String| key.starts_with("auth_backends.");
-        let has_internal = configuration
-            .keys()
-            .any(|key| is_backend(key) && admits_internal_user(subject.values, key));
-        configuration
-            .iter()
-            .flat_map(|(key, value)| {
-                let wrong = (is_backend(key) && !has_internal)
-                    || (key == "loopback_users.midships" && value.to_string() == "true");
-                one_if(wrong, &format!("tuning.configuration.{key}"), key)
-            })
-            .collect()
-    },
-    template: r#"{{- $all := .Values.tuning.configuration }}
+    check: custom(
+        |subject| {
+            let values: &Values = subject.typed()?;
+            let configuration = &values.tuning.configuration;
+            let is_backend = |key: &String| key.starts_with("auth_backends.");
+            let has_internal = configuration
+                .keys()
+                .any(|key| is_backend(key) && admits_internal_user(values, key));
+            Some(
+                configuration
+                    .iter()
+                    .flat_map(|(key, value)| {
+                        let wrong = (is_backend(key) && !has_internal)
+                            || (key == "loopback_users.midships" && value.to_string() == "true");
+                        one_if(wrong, &format!("tuning.configuration.{key}"), key)
+                    })
+                    .collect(),
+            )
+        },
+        r#"{{- $all := .Values.tuning.configuration }}
 {{- $isCached := or (get $all "auth_cache.cached_backend" | toString | hasSuffix "internal") (get $all "auth_cache.cached_backend.authn" | toString | hasSuffix "internal") }}
 {{- $hasInternal := false }}
 {{- range $key, $value := $all }}
@@ -60,6 +64,7 @@ pub(super) const HOOK_CAN_LOG_IN: Rule<Values> = Rule {
 tuning.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}"#,
+    ),
     sections: &[""],
     examples: &[
         accepted(
@@ -82,7 +87,7 @@ tuning.configuration.{{ $key }}|{{ $key }}
     ],
 };
 
-pub(super) const SECRET_SETTINGS_ARE_VALID: RuleSpec = RuleSpec {
+pub(super) const SECRET_SETTINGS_ARE_VALID: Rule = Rule {
     id: "secret-settings-are-valid",
     allowed: "a rabbitmq.conf key that the chart does not manage and that is set only once",
     hint: "correct the key, or remove its other entry",
@@ -109,7 +114,7 @@ pub(super) const SECRET_SETTINGS_ARE_VALID: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const USERS_HAVE_ONE_LOGIN: RuleSpec = RuleSpec {
+pub(super) const USERS_HAVE_ONE_LOGIN: Rule = Rule {
     id: "users-have-one-login",
     allowed: "a user with either secretName or passwordless",
     hint: "set secretName to a Secret with the password, or set only passwordless to true",
@@ -131,7 +136,7 @@ pub(super) const USERS_HAVE_ONE_LOGIN: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const DEFINITIONS_HAVE_ONE_SOURCE: RuleSpec = RuleSpec {
+pub(super) const DEFINITIONS_HAVE_ONE_SOURCE: Rule = Rule {
     id: "definitions-have-one-source",
     allowed: "empty when topology.definitions.secretName is set",
     hint: "keep the file in either a Secret or a ConfigMap",
@@ -149,7 +154,7 @@ pub(super) const DEFINITIONS_HAVE_ONE_SOURCE: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const INTER_NODE_TLS_HAS_CERTIFICATES: RuleSpec = RuleSpec {
+pub(super) const INTER_NODE_TLS_HAS_CERTIFICATES: Rule = Rule {
     id: "inter-node-tls-has-certificates",
     allowed: "false without tls.secretName",
     hint: "set tls.secretName to a Secret with tls.crt, tls.key and ca.crt",

@@ -1,7 +1,7 @@
 //! Rules for the size, version, storage and endpoints of the cluster.
 
 use crate::rabbitmq::small_node;
-use crate::rabbitmq::values::{CHART, Values};
+use crate::rabbitmq::values::Values;
 use crate::rabbitmq::version::Version;
 use crate::rules::common::{self, IS_BELOW_NODE_PORTS, PORT};
 use crate::rules::prelude::*;
@@ -28,7 +28,7 @@ pub(super) fn helpers(values: &Values, name: &str) -> Option<u64> {
     }
 }
 
-pub(super) const REPLICAS_ARE_ODD: RuleSpec = RuleSpec {
+pub(super) const REPLICAS_ARE_ODD: Rule = Rule {
     id: "replicas-are-odd",
     allowed: "1, 3, 5 or 7",
     hint: "use an odd number; an even one tolerates no more failures and can split into \
@@ -44,7 +44,7 @@ pub(super) const REPLICAS_ARE_ODD: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const CLUSTER_NEEDS_PERSISTENT_VOLUMES: RuleSpec = RuleSpec {
+pub(super) const CLUSTER_NEEDS_PERSISTENT_VOLUMES: Rule = Rule {
     id: "cluster-needs-persistent-volumes",
     allowed: "StorageClass when replicas is above 1",
     hint: "set persistence.storage.mode to StorageClass, or set replicas to 1",
@@ -64,7 +64,7 @@ pub(super) const CLUSTER_NEEDS_PERSISTENT_VOLUMES: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const VOLUME_EXCEEDS_FREE_LIMIT: RuleSpec = RuleSpec {
+pub(super) const VOLUME_EXCEEDS_FREE_LIMIT: Rule = Rule {
     id: "volume-exceeds-free-limit",
     allowed: "at least twice tuning.diskFreeLimit",
     hint: "increase the volume size or lower tuning.diskFreeLimit; otherwise the disk alarm \
@@ -82,7 +82,7 @@ pub(super) const VOLUME_EXCEEDS_FREE_LIMIT: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const WATERMARK_EXCEEDS_IDLE_MEMORY: RuleSpec = RuleSpec {
+pub(super) const WATERMARK_EXCEEDS_IDLE_MEMORY: Rule = Rule {
     id: "watermark-exceeds-idle-memory",
     allowed: "a memory high watermark of at least 200Mi, or a limit of at least 256Mi with the default tuning.memoryPercent",
     hint: "raise the memory limit or tuning.memoryPercent; otherwise even an idle node can \
@@ -118,7 +118,7 @@ pub(super) const WATERMARK_EXCEEDS_IDLE_MEMORY: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const KHEPRI_NEEDS_VERSION_4: RuleSpec = RuleSpec {
+pub(super) const KHEPRI_NEEDS_VERSION_4: Rule = Rule {
     id: "khepri-needs-version-4",
     allowed: "false on version 3.13",
     hint: "upgrade to 4.2 first; a 3.13 cluster that uses Khepri can never be upgraded",
@@ -135,28 +135,34 @@ pub(super) const KHEPRI_NEEDS_VERSION_4: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const IMAGE_MATCHES_VERSION: Rule<Values> = Rule {
+pub(super) const IMAGE_MATCHES_VERSION: Rule = Rule {
     id: "image-matches-version",
     allowed: "a tag of the release series that the version field names",
     hint: "set version to match the image, or clear server.image.tag; upgrade checks rely \
         on the version field",
-    check: |subject| {
-        let (tag, version) = (&subject.values.server.image.tag, subject.values.version);
-        let name = tag.strip_prefix('v').unwrap_or(tag);
-        // Check only tags in the style of the official image. Other tags, such as build numbers,
-        // reveal nothing about the version.
-        let is_official = matches!(
-            name.split(['.', '-', '@']).next(),
-            Some("3" | "4" | "5" | "latest" | "alpine" | "management")
-        );
-        let wrong = is_official && Version::of(name) != Some(version);
-        let found = format!("{tag} with version {}", version.name());
-        because(one_if(wrong, "server.image.tag", found), &["version"])
-    },
-    template: r#"{{- $name := trimPrefix "v" .Values.server.image.tag }}
+    check: custom(
+        |subject| {
+            let values: &Values = subject.typed()?;
+            let (tag, version) = (&values.server.image.tag, values.version);
+            let name = tag.strip_prefix('v').unwrap_or(tag);
+            // Check only tags in the style of the official image. Other tags, such as build numbers,
+            // reveal nothing about the version.
+            let is_official = matches!(
+                name.split(['.', '-', '@']).next(),
+                Some("3" | "4" | "5" | "latest" | "alpine" | "management")
+            );
+            let wrong = is_official && Version::of(name) != Some(version);
+            let found = format!("{tag} with version {}", version.name());
+            Some(because(
+                one_if(wrong, "server.image.tag", found),
+                &["version"],
+            ))
+        },
+        r#"{{- $name := trimPrefix "v" .Values.server.image.tag }}
 {{- if and (regexMatch "^([345]|latest|alpine|management)([.@-]|$)" $name) (ne (regexFind "^[0-9]+[.][0-9]+" $name) .Values.version) }}
 server.image.tag|{{ .Values.server.image.tag }} with version {{ .Values.version }}
 {{- end }}"#,
+    ),
     sections: &[""],
     examples: &[
         accepted(r#"{"server":{"image":{"tag":"4.3.2-management"}}}"#),
@@ -171,7 +177,7 @@ server.image.tag|{{ .Values.server.image.tag }} with version {{ .Values.version 
     ],
 };
 
-pub(super) const CLIENT_VERIFICATION_NEEDS_TLS: RuleSpec = RuleSpec {
+pub(super) const CLIENT_VERIFICATION_NEEDS_TLS: Rule = Rule {
     id: "client-verification-needs-tls",
     allowed: "false without tls.secretName, and with the Web MQTT or Web STOMP plugin",
     hint: "set tls.secretName and remove those plugins, which would accept clients without a \
@@ -193,7 +199,7 @@ pub(super) const CLIENT_VERIFICATION_NEEDS_TLS: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const NODE_PORTS_ARE_VALID: RuleSpec = RuleSpec {
+pub(super) const NODE_PORTS_ARE_VALID: Rule = Rule {
     id: "node-ports-are-valid",
     allowed: "0, or a port from 30000 to 32767 that no other field uses",
     hint: "choose another port, or set it to 0 to let Kubernetes assign one",
@@ -212,7 +218,7 @@ pub(super) const NODE_PORTS_ARE_VALID: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const DEADLINE_COVERS_ESTIMATE: RuleSpec = common::deadline_covers_estimate!(
+pub(super) const DEADLINE_COVERS_ESTIMATE: Rule = common::deadline_covers_estimate!(
     helper("estimateSeconds"),
     &[],
     &[
@@ -224,15 +230,12 @@ pub(super) const DEADLINE_COVERS_ESTIMATE: RuleSpec = common::deadline_covers_es
     ]
 );
 
-pub(super) const NAMES_FIT: RuleSpec = RuleSpec {
+pub(super) const NAMES_FIT: Rule = Rule {
     id: "names-fit",
     allowed: "StatefulSet names of at most 52 characters",
     hint: "choose a shorter release name; the suffix -rabbitmq is omitted if the name \
         already contains rabbitmq",
-    check: common::name_fits!(
-        message!("{}-server", full_name(CHART)),
-        LONGEST_STATEFUL_SET
-    ),
+    check: common::name_fits!(message!("{}-server", FULL_NAME), LONGEST_STATEFUL_SET),
     sections: &[""],
     examples: &[
         named("thirty-six-characters-xxxxxxxxxxxxxx", "{}", &[]),

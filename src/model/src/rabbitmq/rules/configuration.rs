@@ -16,7 +16,7 @@ const IS_BUNDLED: Bool = all(&[
         .is_under(&literal(BUNDLED)),
 ]);
 
-pub(super) const CONFIGURATION_IS_NOT_OWNED: RuleSpec = RuleSpec {
+pub(super) const CONFIGURATION_IS_NOT_OWNED: Rule = Rule {
     id: "configuration-is-not-owned",
     allowed: "keys that the chart does not manage",
     hint: "remove the key; cluster formation, listeners and the hook Jobs depend on it",
@@ -37,7 +37,7 @@ pub(super) const CONFIGURATION_IS_NOT_OWNED: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const CONFIGURATION_KEYS_EXIST: RuleSpec = RuleSpec {
+pub(super) const CONFIGURATION_KEYS_EXIST: Rule = Rule {
     id: "configuration-keys-exist",
     allowed: "a rabbitmq.conf key",
     hint: "correct the key, because a node with an unknown key does not start; setting \
@@ -56,7 +56,7 @@ pub(super) const CONFIGURATION_KEYS_EXIST: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const CONFIGURATION_HAS_VALUES: RuleSpec = RuleSpec {
+pub(super) const CONFIGURATION_HAS_VALUES: Rule = Rule {
     id: "configuration-has-values",
     allowed: "a non-empty value",
     hint: "set a value or remove the key",
@@ -74,7 +74,7 @@ pub(super) const CONFIGURATION_HAS_VALUES: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const PLUGINS_EXIST: RuleSpec = RuleSpec {
+pub(super) const PLUGINS_EXIST: Rule = Rule {
     id: "plugins-exist",
     allowed: "a plugin of the official image, such as rabbitmq_mqtt, other than peer discovery",
     hint: "correct the name; for a community plugin, set server.image.repository to an \

@@ -9,7 +9,7 @@ const PLUGINS: ListKeyIndex = ListKeyIndex {
     key: ITEM,
 };
 
-pub(super) const HAS_SHOVELS: RuleSpec = RuleSpec {
+pub(super) const HAS_SHOVELS: Rule = Rule {
     id: "migration-has-shovels",
     allowed: "a migration with the plugin rabbitmq_shovel_management",
     hint: "add rabbitmq_shovel_management to plugins",
@@ -36,7 +36,7 @@ pub(super) const HAS_SHOVELS: RuleSpec = RuleSpec {
 
 const URL: Text = text("migration.{section}");
 
-pub(super) const HAS_CA: RuleSpec = RuleSpec {
+pub(super) const HAS_CA: Rule = Rule {
     id: "migration-has-ca",
     allowed: "an https or amqps URL only with the source's CA",
     hint: "set migration.tlsSecretName to a Secret with the CA in ca.crt, even if it is a public CA",
@@ -63,7 +63,7 @@ pub(super) const HAS_CA: RuleSpec = RuleSpec {
 
 const ON_UNINSTALL: Text = text("persistence.storage.onUninstall");
 
-pub(super) const KEEPS_VOLUMES: RuleSpec = RuleSpec {
+pub(super) const KEEPS_VOLUMES: Rule = Rule {
     id: "migration-keeps-volumes",
     allowed: "Retain while messages are moved, because Helm or Flux may uninstall a failed release",
     hint: "set persistence.storage.onUninstall to Retain until the migration is disabled",

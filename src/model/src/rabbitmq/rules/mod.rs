@@ -10,6 +10,7 @@ mod zones;
 
 use super::values::{CHART, Values};
 use crate::backup::rules as backup_rules;
+use crate::definition::ServerDefinition;
 use crate::model::ChartValues;
 use crate::monitoring::rules as alerts;
 use crate::risk::UpgradeAssessment;
@@ -56,57 +57,57 @@ const RESERVED_MOUNTS: &[&str] = &[
     "/etc/rabbitmq-tls",
 ];
 
-pub(super) const RULES: &[Rule<Values>] = &[
-    rule!(cluster::REPLICAS_ARE_ODD),
-    rule!(zones::MAJORITY_SURVIVES),
-    rule!(zones::QUEUES_SURVIVE),
-    rule!(cluster::CLUSTER_NEEDS_PERSISTENT_VOLUMES),
-    rule!(cluster::VOLUME_EXCEEDS_FREE_LIMIT),
-    rule!(cluster::WATERMARK_EXCEEDS_IDLE_MEMORY, cluster::helpers),
-    rule!(cluster::KHEPRI_NEEDS_VERSION_4),
+pub(super) const RULES: &[Rule] = &[
+    cluster::REPLICAS_ARE_ODD,
+    zones::MAJORITY_SURVIVES,
+    zones::QUEUES_SURVIVE,
+    cluster::CLUSTER_NEEDS_PERSISTENT_VOLUMES,
+    cluster::VOLUME_EXCEEDS_FREE_LIMIT,
+    cluster::WATERMARK_EXCEEDS_IDLE_MEMORY,
+    cluster::KHEPRI_NEEDS_VERSION_4,
     cluster::IMAGE_MATCHES_VERSION,
-    rule!(cluster::CLIENT_VERIFICATION_NEEDS_TLS),
-    rule!(cluster::NODE_PORTS_ARE_VALID),
-    rule!(cluster::DEADLINE_COVERS_ESTIMATE, cluster::helpers),
-    rule!(cluster::NAMES_FIT),
-    rule!(configuration::CONFIGURATION_IS_NOT_OWNED),
-    rule!(configuration::CONFIGURATION_KEYS_EXIST),
-    rule!(configuration::CONFIGURATION_HAS_VALUES),
-    rule!(configuration::PLUGINS_EXIST),
-    rule!(topology::TOPOLOGY_ENTRIES_ARE_UNIQUE),
-    rule!(topology::VHOSTS_ARE_DECLARED),
-    rule!(topology::USERS_ARE_DECLARED),
-    rule!(topology::BINDING_ENDS_ARE_DECLARED),
-    rule!(topology::USERNAMES_ARE_NOT_RESERVED),
-    rule!(topology::NAMES_ARE_NOT_RESERVED),
+    cluster::CLIENT_VERIFICATION_NEEDS_TLS,
+    cluster::NODE_PORTS_ARE_VALID,
+    cluster::DEADLINE_COVERS_ESTIMATE,
+    cluster::NAMES_FIT,
+    configuration::CONFIGURATION_IS_NOT_OWNED,
+    configuration::CONFIGURATION_KEYS_EXIST,
+    configuration::CONFIGURATION_HAS_VALUES,
+    configuration::PLUGINS_EXIST,
+    topology::TOPOLOGY_ENTRIES_ARE_UNIQUE,
+    topology::VHOSTS_ARE_DECLARED,
+    topology::USERS_ARE_DECLARED,
+    topology::BINDING_ENDS_ARE_DECLARED,
+    topology::USERNAMES_ARE_NOT_RESERVED,
+    topology::NAMES_ARE_NOT_RESERVED,
     topology::ARGUMENTS_ARE_INTEGERS,
-    rule!(topology::QUEUE_TYPE_IS_CONSISTENT),
-    rule!(topology::POLICY_KEYS_ARE_VALID),
-    rule!(topology::UPSTREAMS_ARE_DECLARED),
+    topology::QUEUE_TYPE_IS_CONSISTENT,
+    topology::POLICY_KEYS_ARE_VALID,
+    topology::UPSTREAMS_ARE_DECLARED,
     topology::TOPOLOGY_PLUGINS_ARE_ENABLED,
-    rule!(routing::DELIVERY_LIMIT_APPLIES),
-    rule!(routing::DEAD_LETTERS_HAVE_A_TARGET),
-    rule!(routing::SHOVELS_HAVE_A_DESTINATION),
-    rule!(migration::HAS_SHOVELS),
-    rule!(migration::HAS_CA),
-    rule!(migration::KEEPS_VOLUMES),
+    routing::DELIVERY_LIMIT_APPLIES,
+    routing::DEAD_LETTERS_HAVE_A_TARGET,
+    routing::SHOVELS_HAVE_A_DESTINATION,
+    migration::HAS_SHOVELS,
+    migration::HAS_CA,
+    migration::KEEPS_VOLUMES,
     access::HOOK_CAN_LOG_IN,
-    rule!(access::SECRET_SETTINGS_ARE_VALID),
-    rule!(access::USERS_HAVE_ONE_LOGIN),
-    rule!(access::DEFINITIONS_HAVE_ONE_SOURCE),
-    rule!(access::INTER_NODE_TLS_HAS_CERTIFICATES),
-    rule!(RuleSpec {
+    access::SECRET_SETTINGS_ARE_VALID,
+    access::USERS_HAVE_ONE_LOGIN,
+    access::DEFINITIONS_HAVE_ONE_SOURCE,
+    access::INTER_NODE_TLS_HAS_CERTIFICATES,
+    Rule {
         examples: &[
             accepted(r#"{"tls":{"secretName":"tls","enforced":true}}"#),
             refused(r#"{"tls":{"enforced":true}}"#, &["tls.secretName"]),
         ],
         ..common::TLS_HAS_CERTIFICATES
-    }),
+    },
     shared::release_name_makes_services(&[
         named("orders-1", "{}", &[]),
         named("shop.orders", "{}", &["Release.Name"]),
     ]),
-    shared::requests_within_limits!(
+    shared::requests_are_within_limits(
         &["server", "agent", "hook"],
         &[
             accepted(r#"{"server":{"resources":{"requests":{"memory":"1Gi"}}}}"#),
@@ -114,9 +115,9 @@ pub(super) const RULES: &[Rule<Values>] = &[
                 r#"{"server":{"resources":{"requests":{"memory":"2Gi"}}}}"#,
                 &["server.resources.requests.memory"],
             ),
-        ]
+        ],
     ),
-    rule!(RuleSpec {
+    Rule {
         sections: &[
             "commonLabels",
             "persistence.storage.labels",
@@ -132,8 +133,8 @@ pub(super) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ..common::LABELS_ARE_NOT_OWNED
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         sections: &[
             "commonAnnotations",
             "server.pod.annotations",
@@ -149,8 +150,8 @@ pub(super) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ..common::ANNOTATIONS_ARE_NOT_HOOKS
-    }),
-    rule!(RuleSpec {
+    },
+    Rule {
         examples: &[
             accepted(r#"{"networkPolicy":{"clients":[{"pods":{"a":"b"}}]}}"#),
             refused(
@@ -159,8 +160,8 @@ pub(super) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ..common::NETWORK_CLIENTS_SELECT
-    }),
-    rule!(pods::environment_is_distinct!(
+    },
+    pods::environment_is_distinct!(
         "each name once, with value or valueFrom, and no variable that overrides the node \
         name, ports, directories, credentials or configuration",
         &["server"],
@@ -172,8 +173,8 @@ pub(super) const RULES: &[Rule<Values>] = &[
             ),
         ],
         ITEM_NAME.is_in(RESERVED_VARIABLES)
-    )),
-    rule!(pods::volumes_are_distinct!(
+    ),
+    pods::volumes_are_distinct!(
         RESERVED_VOLUMES,
         &["server"],
         &[
@@ -183,19 +184,19 @@ pub(super) const RULES: &[Rule<Values>] = &[
                 &["server.pod.volumes[0]"],
             ),
         ]
-    )),
-    rule!(RuleSpec {
+    ),
+    Rule {
         sections: &["server"],
         examples: &[
             accepted(EXTRA_MOUNT),
             refused(
                 r#"{"server":{"pod":{"volumeMounts":[{"name":"a","mountPath":"/a"}]}}}"#,
-                &["server.pod.volumeMounts[0]"]
-            )
+                &["server.pod.volumeMounts[0]"],
+            ),
         ],
         ..pods::MOUNTED_VOLUMES_EXIST
-    }),
-    rule!(pods::mounts_are_not_owned!(
+    },
+    pods::mounts_are_not_owned!(
         RESERVED_MOUNTS,
         &["server"],
         &[
@@ -206,7 +207,7 @@ pub(super) const RULES: &[Rule<Values>] = &[
                 &["server.pod.volumeMounts[0]"],
             ),
         ]
-    )),
+    ),
     text_is_printable(&[
         accepted(r#"{"tuning":{"configuration":{"cluster_name":"订单"}}}"#),
         refused(
@@ -214,11 +215,11 @@ pub(super) const RULES: &[Rule<Values>] = &[
             &["tuning.configuration.heartbeat"],
         ),
     ]),
-    rule!(alerts::NEED_METRICS),
-    rule!(alerts::NEED_RECENT_SAMPLES),
-    rule!(alerts::LABELS_ARE_FREE),
-    backup_rules::schedules_ascend(),
-    schedule::ranges_ascend(),
+    alerts::NEED_METRICS,
+    alerts::NEED_RECENT_SAMPLES,
+    alerts::LABELS_ARE_FREE,
+    backup_rules::SCHEDULES_ASCEND,
+    schedule::RANGES_ASCEND,
 ];
 
 const EXTRA_MOUNT: &str = r#"{"server":{"pod":{"volumes":[{"name":"a","emptyDir":{}}],
@@ -226,7 +227,12 @@ const EXTRA_MOUNT: &str = r#"{"server":{"pod":{"volumes":[{"name":"a","emptyDir"
 
 impl ChartValues for Values {
     const CHART: &'static str = CHART;
-    const RULES: &'static [Rule<Self>] = RULES;
+    const RULES: &'static [&'static [Rule]] = &[RULES, super::definition::RULES];
+    const SERVERS: Option<&'static ServerDefinition> = Some(&super::definition::SERVERS);
+
+    fn helper(&self, name: &str) -> Option<u64> {
+        cluster::helpers(self, name)
+    }
 
     fn managed_keys() -> Vec<(String, String)> {
         super::configuration::REPLACEMENTS

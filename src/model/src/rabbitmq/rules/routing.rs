@@ -6,7 +6,7 @@ use crate::rules::prelude::*;
 
 const LIMIT: Int = int("{item}.deliveryLimit");
 
-pub(super) const DELIVERY_LIMIT_APPLIES: RuleSpec = RuleSpec {
+pub(super) const DELIVERY_LIMIT_APPLIES: Rule = Rule {
     id: "delivery-limit-applies",
     allowed: "a limit on a quorum queue only, and -1 only from version 4.0",
     hint: "remove deliveryLimit; other queue types and version 3.13 have no limit by default",
@@ -35,7 +35,7 @@ const BOUND_EXCHANGES: ListKeyIndex = ListKeyIndex {
     key: in_vhost!(text("{item}.source")),
 };
 
-pub(super) const DEAD_LETTERS_HAVE_A_TARGET: RuleSpec = RuleSpec {
+pub(super) const DEAD_LETTERS_HAVE_A_TARGET: Rule = Rule {
     id: "dead-letters-have-a-target",
     allowed: "an exchange with a declared binding, or else another declared queue, in the same \
         virtual host; streams have no dead letters",
@@ -85,7 +85,7 @@ const IS_LOOP: Bool = all(&[
     text("{item}.destinationQueue").equals(&text("{item}.sourceQueue")),
 ]);
 
-pub(super) const SHOVELS_HAVE_A_DESTINATION: RuleSpec = RuleSpec {
+pub(super) const SHOVELS_HAVE_A_DESTINATION: Rule = Rule {
     id: "shovels-have-a-destination",
     allowed: "a shovel with either a destination queue other than its source, or an exchange",
     hint: "set destinationQueue or destinationExchange; for another cluster, also set \

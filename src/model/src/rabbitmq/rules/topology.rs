@@ -105,7 +105,7 @@ pub(super) const QUEUES: ListKeyIndex = ListKeyIndex {
     key: in_vhost!(ITEM_NAME),
 };
 
-pub(super) const TOPOLOGY_ENTRIES_ARE_UNIQUE: RuleSpec = RuleSpec {
+pub(super) const TOPOLOGY_ENTRIES_ARE_UNIQUE: Rule = Rule {
     id: "topology-entries-are-unique",
     allowed: "one entry per name and virtual host",
     hint: "remove or rename the duplicate",
@@ -131,7 +131,7 @@ pub(super) const TOPOLOGY_ENTRIES_ARE_UNIQUE: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const VHOSTS_ARE_DECLARED: RuleSpec = RuleSpec {
+pub(super) const VHOSTS_ARE_DECLARED: Rule = Rule {
     id: "vhosts-are-declared",
     allowed: "/ or a name in topology.vhosts",
     hint: "correct the name, or add the virtual host to topology.vhosts",
@@ -150,7 +150,7 @@ pub(super) const VHOSTS_ARE_DECLARED: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const USERS_ARE_DECLARED: RuleSpec = RuleSpec {
+pub(super) const USERS_ARE_DECLARED: Rule = Rule {
     id: "users-are-declared",
     allowed: "a name in topology.users",
     hint: "correct the name, or add the user to topology.users; the administrator needs no \
@@ -191,7 +191,7 @@ const EXCHANGE_EXISTS: Bool = any(&[
 const END_EXISTS: Bool =
     END_IS_EXCHANGE.select(&EXCHANGE_EXISTS, &QUEUES.contains(&in_vhost!(END)));
 
-pub(super) const BINDING_ENDS_ARE_DECLARED: RuleSpec = RuleSpec {
+pub(super) const BINDING_ENDS_ARE_DECLARED: Rule = Rule {
     id: "binding-ends-are-declared",
     allowed: "an exchange or queue that is declared in the binding's virtual host, or a \
         built-in exchange",
@@ -215,7 +215,7 @@ pub(super) const BINDING_ENDS_ARE_DECLARED: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const USERNAMES_ARE_NOT_RESERVED: RuleSpec = RuleSpec {
+pub(super) const USERNAMES_ARE_NOT_RESERVED: Rule = Rule {
     id: "usernames-are-not-reserved",
     allowed: "a name that neither the internal user midships nor the administrator already has",
     hint: "choose another name",
@@ -240,7 +240,7 @@ pub(super) const USERNAMES_ARE_NOT_RESERVED: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const NAMES_ARE_NOT_RESERVED: RuleSpec = RuleSpec {
+pub(super) const NAMES_ARE_NOT_RESERVED: Rule = Rule {
     id: "names-are-not-reserved",
     allowed: "a name of at most 255 bytes that does not begin with amq.",
     hint: "choose another name; built-in exchanges can be bound without declaring them",
@@ -261,26 +261,29 @@ pub(super) const NAMES_ARE_NOT_RESERVED: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const ARGUMENTS_ARE_INTEGERS: Rule<Values> = Rule {
+pub(super) const ARGUMENTS_ARE_INTEGERS: Rule = Rule {
     id: "arguments-are-integers",
     allowed: "a non-negative integer, or -1 for no delivery limit",
     hint: "write durations in milliseconds and sizes in bytes, without a unit",
-    check: |subject| {
-        let mut violations = Vec::new();
-        for entry in entries(subject.values, WITH_ARGUMENTS) {
-            for field in ["arguments", "definition"] {
-                for (key, value) in entry.fields[field].as_object().into_iter().flatten() {
-                    let is_unlimited = key.ends_with("delivery-limit") && *value == -1;
-                    if takes_integer(key) && !value.is_u64() && !is_unlimited {
-                        let path = format!("{}.{field}.{key}", entry.path());
-                        violations.push(Violation::new(path, value.to_string().trim_matches('"')));
+    check: custom(
+        |subject| {
+            let values: &Values = subject.typed()?;
+            let mut violations = Vec::new();
+            for entry in entries(values, WITH_ARGUMENTS) {
+                for field in ["arguments", "definition"] {
+                    for (key, value) in entry.fields[field].as_object().into_iter().flatten() {
+                        let is_unlimited = key.ends_with("delivery-limit") && *value == -1;
+                        if takes_integer(key) && !value.is_u64() && !is_unlimited {
+                            let path = format!("{}.{field}.{key}", entry.path());
+                            violations
+                                .push(Violation::new(path, value.to_string().trim_matches('"')));
+                        }
                     }
                 }
             }
-        }
-        violations
-    },
-    template: r#"{{- $field := ternary "definition" "arguments" (eq "<< section >>" "policies") }}
+            Some(violations)
+        },
+        r#"{{- $field := ternary "definition" "arguments" (eq "<< section >>" "policies") }}
 {{- $keys := $.midships.rules.tables.integerArguments }}
 {{- range $index, $entry := .Values.topology.<< section >> }}
 {{- range $key, $value := get $entry $field | default (dict) }}
@@ -290,6 +293,7 @@ topology.<< section >>[{{ $index }}].{{ $field }}.{{ $key }}|{{ $text }}
 {{- end }}
 {{- end }}
 {{- end }}"#,
+    ),
     sections: WITH_ARGUMENTS,
     examples: &[
         accepted(
@@ -306,7 +310,7 @@ topology.<< section >>[{{ $index }}].{{ $field }}.{{ $key }}|{{ $text }}
 const ARGUMENTS: Json = json("{item}.arguments");
 const TYPE_ARGUMENT: Text = ARGUMENTS.get(&literal("x-queue-type")).encoded();
 
-pub(super) const QUEUE_TYPE_IS_CONSISTENT: RuleSpec = RuleSpec {
+pub(super) const QUEUE_TYPE_IS_CONSISTENT: Rule = Rule {
     id: "queue-type-is-consistent",
     allowed: "the same value as the queue's type field, which defaults to quorum",
     hint: "remove the argument and set type instead",
@@ -327,7 +331,7 @@ pub(super) const QUEUE_TYPE_IS_CONSISTENT: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const POLICY_KEYS_ARE_VALID: RuleSpec = RuleSpec {
+pub(super) const POLICY_KEYS_ARE_VALID: Rule = Rule {
     id: "policy-keys-are-valid",
     allowed: "at least one key, none with the prefix x-, and mirroring keys (ha-*) only on \
         version 3.13",
@@ -374,7 +378,7 @@ const UPSTREAMS: ListKeyIndex = ListKeyIndex {
     key: in_vhost!(json("{item}.name").encoded()),
 };
 
-pub(super) const UPSTREAMS_ARE_DECLARED: RuleSpec = RuleSpec {
+pub(super) const UPSTREAMS_ARE_DECLARED: Rule = Rule {
     id: "upstreams-are-declared",
     allowed: "the name of an upstream in the policy's virtual host",
     hint: "correct the name, or add the upstream to topology.federationUpstreams",
@@ -401,39 +405,45 @@ pub(super) const UPSTREAMS_ARE_DECLARED: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const TOPOLOGY_PLUGINS_ARE_ENABLED: Rule<Values> = Rule {
+pub(super) const TOPOLOGY_PLUGINS_ARE_ENABLED: Rule = Rule {
     id: "topology-plugins-are-enabled",
     allowed: "entries whose plugin is enabled",
     hint: "add the named plugin to plugins",
-    check: |subject| {
-        let plugins = &subject.values.plugins;
-        entries(subject.values, WITH_A_PLUGIN)
-            .filter_map(|entry| {
-                let federates = entry.list == "federationUpstreams"
-                    || entry.fields["definition"]
-                        .get("federation-upstream-set")
-                        .is_some();
-                let needed = if federates {
-                    "rabbitmq_federation".to_owned()
-                } else if entry.list == "shovels" {
-                    "rabbitmq_shovel".to_owned()
-                } else {
-                    match entry.text("type").strip_prefix("x-")? {
-                        "modulus-hash" if subject.values.version < Version::V4_3 => {
-                            "rabbitmq_sharding".to_owned()
-                        }
-                        "modulus-hash" | "local-random" => return None,
-                        "message-deduplication" => "rabbitmq_message_deduplication".to_owned(),
-                        kind => format!("rabbitmq_{}_exchange", kind.replace('-', "_")),
-                    }
-                };
-                let is_enabled = plugins.iter().any(|plugin| plugin.starts_with(&needed));
-                let found = format!("an entry that needs {needed}");
-                (!is_enabled).then(|| Violation::new(entry.path(), found))
-            })
-            .collect()
-    },
-    template: r#"{{- range $index, $_ := .Values.topology.<< section >> }}
+    check: custom(
+        |subject| {
+            let values: &Values = subject.typed()?;
+            let plugins = &values.plugins;
+            Some(
+                entries(values, WITH_A_PLUGIN)
+                    .filter_map(|entry| {
+                        let federates = entry.list == "federationUpstreams"
+                            || entry.fields["definition"]
+                                .get("federation-upstream-set")
+                                .is_some();
+                        let needed = if federates {
+                            "rabbitmq_federation".to_owned()
+                        } else if entry.list == "shovels" {
+                            "rabbitmq_shovel".to_owned()
+                        } else {
+                            match entry.text("type").strip_prefix("x-")? {
+                                "modulus-hash" if values.version < Version::V4_3 => {
+                                    "rabbitmq_sharding".to_owned()
+                                }
+                                "modulus-hash" | "local-random" => return None,
+                                "message-deduplication" => {
+                                    "rabbitmq_message_deduplication".to_owned()
+                                }
+                                kind => format!("rabbitmq_{}_exchange", kind.replace('-', "_")),
+                            }
+                        };
+                        let is_enabled = plugins.iter().any(|plugin| plugin.starts_with(&needed));
+                        let found = format!("an entry that needs {needed}");
+                        (!is_enabled).then(|| Violation::new(entry.path(), found))
+                    })
+                    .collect(),
+            )
+        },
+        r#"{{- range $index, $_ := .Values.topology.<< section >> }}
 {{- $needed := "" }}
 {{- if or (eq "<< section >>" "federationUpstreams") (hasKey (default (dict) .definition) "federation-upstream-set") }}
 {{- $needed = "rabbitmq_federation" }}
@@ -451,6 +461,7 @@ pub(super) const TOPOLOGY_PLUGINS_ARE_ENABLED: Rule<Values> = Rule {
 topology.<< section >>[{{ $index }}]|an entry that needs {{ $needed }}
 {{- end }}
 {{- end }}"#,
+    ),
     sections: WITH_A_PLUGIN,
     examples: &[
         accepted(

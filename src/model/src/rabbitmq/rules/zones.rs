@@ -6,7 +6,7 @@ use crate::zones;
 const REPLICAS: Int = int("queues.replicas");
 const PER_ZONE: Int = int("replicas").div_ceil(&zones::COUNT);
 
-pub(super) const MAJORITY_SURVIVES: RuleSpec = RuleSpec {
+pub(super) const MAJORITY_SURVIVES: Rule = Rule {
     sections: &["replicas"],
     examples: &[
         accepted(r#"{"zones":{"enabled":true}}"#),
@@ -15,7 +15,7 @@ pub(super) const MAJORITY_SURVIVES: RuleSpec = RuleSpec {
     ..zones::MAJORITY_SURVIVES
 };
 
-pub(super) const QUEUES_SURVIVE: RuleSpec = RuleSpec {
+pub(super) const QUEUES_SURVIVE: Rule = Rule {
     id: "queues-survive-zone-loss",
     allowed: "0, or more than twice the number of nodes in one zone",
     hint: "set queues.replicas to 0; RabbitMQ places queue replicas without regard to zones",

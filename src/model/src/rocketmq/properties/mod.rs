@@ -4,6 +4,7 @@
 //! (`MixAll.properties2Object`). The lists cover all supported versions together.
 
 use super::Values;
+use crate::rules::checks::custom;
 use crate::rules::shared::{accepted, refused};
 use crate::rules::{Rule, Violation};
 
@@ -27,21 +28,24 @@ pub fn of_section(section: &str) -> impl Iterator<Item = (&'static str, &'static
     lines.filter_map(|line| line.split_once(' '))
 }
 
-pub(super) const ADVISORIES: &[Rule<Values>] = &[
+pub(super) const ADVISORIES: &[Rule] = &[
     Rule {
         id: KEY_IS_KNOWN,
         allowed: "RocketMQ property names, which are case-sensitive",
         hint: "correct or remove the key; for a build with additional properties, use an image \
                tag that contains -custom",
-        check: |subject| {
-            find(subject.values, |tag, kind, _| {
-                let is_covered = COVERED.iter().any(|prefix| tag.starts_with(prefix))
-                    && !tag.contains("-custom");
-                (is_covered && kind.is_none())
-                    .then(|| "an unknown key, which RocketMQ ignores".to_owned())
-            })
-        },
-        template: r#"{{- $section := .Values.<< section >> }}
+        check: custom(
+            |subject| {
+                let values: &Values = subject.typed()?;
+
+                Some(find(values, |tag, kind, _| {
+                    let is_covered = COVERED.iter().any(|prefix| tag.starts_with(prefix))
+                        && !tag.contains("-custom");
+                    (is_covered && kind.is_none())
+                        .then(|| "an unknown key, which RocketMQ ignores".to_owned())
+                }))
+            },
+            r#"{{- $section := .Values.<< section >> }}
 {{- $tag := $section.image.tag }}
 {{- if and (or $section.enabled (eq (toString $section.source) "Own")) (regexMatch "^(4\\.|5\\.[0-3]\\.|5\\.[45]\\.0)" $tag) (not (contains "-custom" $tag)) }}
 {{- range $key, $_ := $section.configuration }}
@@ -50,6 +54,7 @@ pub(super) const ADVISORIES: &[Rule<Values>] = &[
 {{- end }}
 {{- end }}
 {{- end }}"#,
+        ),
         sections: &["brokers", "nameServers", "proxy"],
         examples: &[
             accepted(
@@ -75,13 +80,16 @@ pub(super) const ADVISORIES: &[Rule<Values>] = &[
                   2147483647), long or double",
         hint: "convert the value to the property's unit, such as 168 (hours) for 7d or 8388608 \
                (bytes) for 8M",
-        check: |subject| {
-            find(subject.values, |_, kind, text| {
-                let kind = kind.filter(|kind| !parses(kind, text))?;
-                Some(format!("\"{text}\", which RocketMQ cannot parse as {kind}"))
-            })
-        },
-        template: r#"{{- $patterns := dict "boolean" "(?i)^(true|false)$" "int" "^[+-]?[0-9]+$" "long" "^[+-]?[0-9]+$" "double" "^[+-]?([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE][+-]?[0-9]+)?[dDfF]?$" }}
+        check: custom(
+            |subject| {
+                let values: &Values = subject.typed()?;
+
+                Some(find(values, |_, kind, text| {
+                    let kind = kind.filter(|kind| !parses(kind, text))?;
+                    Some(format!("\"{text}\", which RocketMQ cannot parse as {kind}"))
+                }))
+            },
+            r#"{{- $patterns := dict "boolean" "(?i)^(true|false)$" "int" "^[+-]?[0-9]+$" "long" "^[+-]?[0-9]+$" "double" "^[+-]?([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE][+-]?[0-9]+)?[dDfF]?$" }}
 {{- $limits := dict "int" 2147483647.0 "long" 9223372036854775807.0 }}
 {{- $section := .Values.<< section >> }}
 {{- if (or $section.enabled (eq (toString $section.source) "Own")) }}
@@ -94,6 +102,7 @@ pub(super) const ADVISORIES: &[Rule<Values>] = &[
 {{- end }}
 {{- end }}
 {{- end }}"#,
+        ),
         sections: &["brokers", "nameServers", "proxy"],
         examples: &[
             accepted(

@@ -88,7 +88,7 @@ pub(crate) const METRICS_CONFIGURATION: [&str; 3] = [
     "metricsPromExporterPort",
 ];
 
-pub(super) const METRICS_ARE_SET_ONCE: RuleSpec = RuleSpec {
+pub(super) const METRICS_ARE_SET_ONCE: Rule = Rule {
     id: "metrics-are-set-once",
     allowed: "no metrics exporter keys while metrics.enabled is true",
     hint: "remove the key, or set metrics.enabled to false to configure a different exporter",
@@ -107,7 +107,7 @@ pub(super) const METRICS_ARE_SET_ONCE: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const CONFIGURATION_IS_NOT_OWNED: RuleSpec = RuleSpec {
+pub(super) const CONFIGURATION_IS_NOT_OWNED: Rule = Rule {
     id: "configuration-is-not-owned",
     allowed: "keys that the chart does not manage",
     hint: "remove the key; the chart does not support overriding it",
@@ -133,7 +133,7 @@ pub(super) const CONFIGURATION_IS_NOT_OWNED: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const PROXY_CONFIGURATION_IS_NOT_OWNED: RuleSpec = RuleSpec {
+pub(super) const PROXY_CONFIGURATION_IS_NOT_OWNED: Rule = Rule {
     id: "proxy-configuration-is-not-owned",
     allowed: "keys that the chart does not manage",
     hint: "remove the key; the chart does not support overriding it",
@@ -154,7 +154,7 @@ pub(super) const PROXY_CONFIGURATION_IS_NOT_OWNED: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const ACCESS_CONTROL_HAS_CREDENTIALS: RuleSpec = RuleSpec {
+pub(super) const ACCESS_CONTROL_HAS_CREDENTIALS: Rule = Rule {
     id: "access-control-has-credentials",
     allowed: "a Secret with administrator credentials while accessControl.enforced is true",
     hint: "set accessControl.secretName, or set accessControl.enforced to false",
@@ -170,7 +170,7 @@ pub(super) const ACCESS_CONTROL_HAS_CREDENTIALS: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const ACCESS_CONTROL_IS_SET_ONCE: RuleSpec = RuleSpec {
+pub(super) const ACCESS_CONTROL_IS_SET_ONCE: Rule = Rule {
     id: "access-control-is-set-once",
     allowed: "keys other than ACL settings",
     hint: "remove the key; set accessControl.secretName and accessControl.enforced instead",

@@ -35,7 +35,7 @@ macro_rules! heap_fits {
     };
 }
 
-pub(super) const NAME_SERVER_HEAP_FITS: RuleSpec = RuleSpec {
+pub(super) const NAME_SERVER_HEAP_FITS: Rule = Rule {
     id: "name-server-heap-fits",
     allowed: "a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 72 MB",
     hint: "raise nameServers.resources.limits.memory or lower nameServers.heapMegabytes",
@@ -61,7 +61,7 @@ pub(super) const NAME_SERVER_HEAP_FITS: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const BROKER_MEMORY_FITS: RuleSpec = RuleSpec {
+pub(super) const BROKER_MEMORY_FITS: Rule = Rule {
     id: "broker-memory-fits",
     allowed: "a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 160 MB",
     hint: "raise brokers.resources.limits.memory, or lower brokers.heapMegabytes or brokers.directMemoryMegabytes",
@@ -96,7 +96,7 @@ pub(super) const BROKER_MEMORY_FITS: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const PROXY_MEMORY_FITS: RuleSpec = RuleSpec {
+pub(super) const PROXY_MEMORY_FITS: Rule = Rule {
     id: "proxy-memory-fits",
     allowed: "a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 160 MB",
     hint: "raise proxy.resources.limits.memory or lower proxy.heapMegabytes",
@@ -124,7 +124,7 @@ pub(super) const PROXY_MEMORY_FITS: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const CONTROLLER_MEMORY_FITS: RuleSpec = RuleSpec {
+pub(super) const CONTROLLER_MEMORY_FITS: Rule = Rule {
     id: "controller-memory-fits",
     allowed: "a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 96 MB",
     hint: "raise controllers.resources.limits.memory or lower controllers.heapMegabytes",
@@ -143,7 +143,7 @@ pub(super) const CONTROLLER_MEMORY_FITS: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const CONSOLE_MEMORY_FITS: RuleSpec = RuleSpec {
+pub(super) const CONSOLE_MEMORY_FITS: Rule = Rule {
     id: "console-memory-fits",
     allowed: "a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 160 MB",
     hint: "raise console.resources.limits.memory or lower console.heapMegabytes",

@@ -1,27 +1,27 @@
 //! The rule that limits the length of object names. Its Rust check and its Helm template are
 //! written separately, so that each can call the code that builds the names.
 
-use crate::rocketmq::names::{BrokerRole, ReleaseObjectNames, full_name};
+use crate::rocketmq::names::{BrokerRole, ReleaseObjectNames};
 use crate::rocketmq::{NameServerSource, Values};
+use crate::rules::Rule;
+use crate::rules::checks::custom;
 use crate::rules::shared::{LONGEST_STATEFUL_SET, named, one_if};
-use crate::rules::{HelmRelease, Rule};
 
-pub(super) const FIT: Rule<Values> = Rule {
+pub(super) const FIT: Rule = Rule {
     id: "names-fit",
     allowed: "StatefulSet names of at most 52 characters",
     hint: "choose a shorter release name; the suffix -rocketmq is omitted if the name already contains rocketmq",
-    check: |subject| {
-        let Some(release) = subject.release else {
-            return Vec::new();
-        };
-        let longest = longest_name(subject.values, release);
-        one_if(
-            longest.len() > LONGEST_STATEFUL_SET,
-            "Release.Name",
-            format!("{longest} with {} characters", longest.len()),
-        )
-    },
-    template: r#"{{- $longest := "" }}
+    check: custom(
+        |subject| {
+            let longest = longest_name(subject.typed()?, subject.full_name.clone()?);
+            let found = format!("{longest} with {} characters", longest.len());
+            Some(one_if(
+                longest.len() > LONGEST_STATEFUL_SET,
+                "Release.Name",
+                found,
+            ))
+        },
+        r#"{{- $longest := "" }}
 {{- if eq .Values.nameServers.source "Own" }}
 {{- $longest = printf "%s-name-server" (include "rocketmq.fullName" .) }}
 {{- end }}
@@ -33,6 +33,7 @@ pub(super) const FIT: Rule<Values> = Rule {
 {{- if gt (len $longest) 52 }}
 Release.Name|{{ $longest }} with {{ len $longest }} characters
 {{- end }}"#,
+    ),
     sections: &[""],
     examples: &[
         named("twenty-four-characters-1", "{}", &[]),
@@ -71,10 +72,10 @@ Release.Name|{{ $longest }} with {{ len $longest }} characters
     ],
 };
 
-fn longest_name(values: &Values, release: &HelmRelease) -> String {
+fn longest_name(values: &Values, full_name: String) -> String {
     let names = ReleaseObjectNames {
-        full_name: full_name(&release.name),
-        namespace: release.namespace.clone(),
+        full_name,
+        namespace: String::new(),
         cluster_domain: values.cluster_domain.clone(),
     };
     let brokers = &values.brokers;
@@ -83,7 +84,7 @@ fn longest_name(values: &Values, release: &HelmRelease) -> String {
         NameServerSource::Release | NameServerSource::Addresses => String::new(),
     };
     if brokers.enabled {
-        let role = BrokerRole::of(brokers.replicas_per_group, values.controllers.enabled);
+        let role = BrokerRole::of(brokers.replicas_per_group, values.numbers_brokers());
         let broker = names.broker(brokers.groups - 1, role);
         if broker.len() > longest.len() {
             longest = broker;

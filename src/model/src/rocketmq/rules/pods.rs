@@ -37,7 +37,7 @@ pub(crate) const OWNED_VOLUMES: [&str; 10] = [
     "users",
 ];
 
-pub(super) const LABELS_ARE_NOT_OWNED: RuleSpec = RuleSpec {
+pub(super) const LABELS_ARE_NOT_OWNED: Rule = Rule {
     sections: &[
         "commonLabels",
         "nameServers.storage.labels",
@@ -66,7 +66,7 @@ pub(super) const LABELS_ARE_NOT_OWNED: RuleSpec = RuleSpec {
     ..common::LABELS_ARE_NOT_OWNED
 };
 
-pub(super) const ANNOTATIONS_ARE_NOT_HOOKS: RuleSpec = RuleSpec {
+pub(super) const ANNOTATIONS_ARE_NOT_HOOKS: Rule = Rule {
     sections: &[
         "commonAnnotations",
         "nameServers.pod.annotations",
@@ -93,7 +93,7 @@ pub(super) const ANNOTATIONS_ARE_NOT_HOOKS: RuleSpec = RuleSpec {
     ..common::ANNOTATIONS_ARE_NOT_HOOKS
 };
 
-pub(super) const ENVIRONMENT_IS_DISTINCT: RuleSpec = pods::environment_is_distinct!(
+pub(super) const ENVIRONMENT_IS_DISTINCT: Rule = pods::environment_is_distinct!(
     "each name once, no MIDSHIPS_ prefix, no JAVA_OPTS or SPRING_CONFIG_ADDITIONAL_LOCATION on the dashboard, and only one of value and valueFrom",
     COMPONENTS,
     &[
@@ -110,7 +110,7 @@ pub(super) const ENVIRONMENT_IS_DISTINCT: RuleSpec = pods::environment_is_distin
     all(&[SECTION.is("console"), ITEM_NAME.is_in(&CONSOLE_VARIABLES)])
 );
 
-pub(super) const VOLUMES_ARE_DISTINCT: RuleSpec = pods::volumes_are_distinct!(
+pub(super) const VOLUMES_ARE_DISTINCT: Rule = pods::volumes_are_distinct!(
     &OWNED_VOLUMES,
     COMPONENTS,
     &[
@@ -122,7 +122,7 @@ pub(super) const VOLUMES_ARE_DISTINCT: RuleSpec = pods::volumes_are_distinct!(
     ]
 );
 
-pub(super) const MOUNTED_VOLUMES_EXIST: RuleSpec = RuleSpec {
+pub(super) const MOUNTED_VOLUMES_EXIST: Rule = Rule {
     sections: COMPONENTS,
     examples: &[
         accepted(
@@ -136,7 +136,7 @@ pub(super) const MOUNTED_VOLUMES_EXIST: RuleSpec = RuleSpec {
     ..pods::MOUNTED_VOLUMES_EXIST
 };
 
-pub(super) const MOUNTS_ARE_NOT_OWNED: RuleSpec = pods::mounts_are_not_owned!(
+pub(super) const MOUNTS_ARE_NOT_OWNED: Rule = pods::mounts_are_not_owned!(
     &OWNED_MOUNT_PATHS,
     COMPONENTS,
     &[

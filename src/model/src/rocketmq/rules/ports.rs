@@ -10,7 +10,7 @@ const FIRST_PORT: Int = int("outside.firstNodePort");
 const LAST_PORT: Int = helper("lastNodePort");
 const PROXY_HAS_NODE_PORT: Bool = text("proxy.service.type").is("NodePort");
 
-pub(super) const NODE_PORT_IS_ONE: RuleSpec = RuleSpec {
+pub(super) const NODE_PORT_IS_ONE: Rule = Rule {
     id: "node-port-is-one",
     allowed: "0, or a port from 30000 to 32767",
     hint: "set proxy.service.grpcNodePort to 0 to let Kubernetes assign a port",
@@ -30,7 +30,7 @@ pub(super) const NODE_PORT_IS_ONE: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const NODE_PORTS_REACH_THE_LAST_BROKER: RuleSpec = RuleSpec {
+pub(super) const NODE_PORTS_REACH_THE_LAST_BROKER: Rule = Rule {
     id: "node-ports-reach-the-last-broker",
     allowed: "a port range that starts at 30000 or higher and whose last port is at most 32767",
     hint: "set outside.firstNodePort to 30000, or lower brokers.groups",
@@ -65,7 +65,7 @@ pub(super) const NODE_PORTS_REACH_THE_LAST_BROKER: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const NODE_PORTS_ARE_NOT_TAKEN: RuleSpec = RuleSpec {
+pub(super) const NODE_PORTS_ARE_NOT_TAKEN: Rule = Rule {
     id: "node-ports-are-not-taken",
     allowed: "0, or a port outside the broker range that starts at outside.firstNodePort",
     hint: "set proxy.service.grpcNodePort to 0 to let Kubernetes assign a port",

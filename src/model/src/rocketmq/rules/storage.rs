@@ -9,7 +9,7 @@ const FILE_SIZE: Int = int("brokers.commitLogFileMegabytes");
 const RETENTION: Text = text("{section}");
 const RETENTION_DIFFERS: Bool = RETENTION.equals(&text("brokers.storage.onUninstall")).not();
 
-pub(super) const ELECTED_BROKERS_KEEP_THEIR_IDENTITY: RuleSpec = RuleSpec {
+pub(super) const ELECTED_BROKERS_KEEP_THEIR_IDENTITY: Rule = Rule {
     id: "elected-brokers-keep-their-identity",
     allowed: "StorageClass or HostPath while controllers.enabled is true",
     hint: "set the storage mode to StorageClass; broker IDs and the Raft log must survive pod recreation",
@@ -29,7 +29,7 @@ pub(super) const ELECTED_BROKERS_KEEP_THEIR_IDENTITY: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const CONTROLLERS_ARE_KEPT_LIKE_BROKERS: RuleSpec = RuleSpec {
+pub(super) const CONTROLLERS_ARE_KEPT_LIKE_BROKERS: Rule = Rule {
     id: "controllers-are-kept-like-brokers",
     allowed: "the same as brokers.storage.onUninstall",
     hint: "set controllers.storage.onUninstall and brokers.storage.onUninstall to the same value; elections need the broker IDs on both sets of volumes",
@@ -49,7 +49,7 @@ pub(super) const CONTROLLERS_ARE_KEPT_LIKE_BROKERS: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const BROKER_VOLUMES_ARE_KEPT_ALIKE: RuleSpec = RuleSpec {
+pub(super) const BROKER_VOLUMES_ARE_KEPT_ALIKE: Rule = Rule {
     id: "broker-volumes-are-kept-alike",
     allowed: "the same as brokers.storage.onUninstall",
     hint: "set brokers.storage.onScaleIn and brokers.storage.onUninstall to the same value; scale-in deletes a broker's StatefulSet, just as uninstall does",
@@ -66,7 +66,7 @@ pub(super) const BROKER_VOLUMES_ARE_KEPT_ALIKE: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const COMMIT_LOG_FITS_VOLUME: RuleSpec = RuleSpec {
+pub(super) const COMMIT_LOG_FITS_VOLUME: Rule = Rule {
     id: "commit-log-fits-volume",
     allowed: "files of at most a fifth of brokers.storage.size",
     hint: "raise brokers.storage.size or lower brokers.commitLogFileMegabytes",

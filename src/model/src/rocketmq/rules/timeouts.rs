@@ -7,7 +7,7 @@ use crate::rules::prelude::*;
 const GRACE_PERIOD: Int = int("{section}.pod.terminationGracePeriodSeconds");
 const AFTER_DRAIN: Int = number((DRAIN_LOOK_SECONDS + SHUTDOWN_SECONDS) as u64);
 
-pub(super) const PROXY_GRACE_PERIOD_COVERS_ITS_STOP: RuleSpec = RuleSpec {
+pub(super) const PROXY_GRACE_PERIOD_COVERS_ITS_STOP: Rule = Rule {
     id: "proxy-grace-period-covers-its-stop",
     allowed: "0, or at least 60 seconds",
     hint: "set proxy.pod.terminationGracePeriodSeconds to 0 to derive it automatically",
@@ -25,7 +25,7 @@ pub(super) const PROXY_GRACE_PERIOD_COVERS_ITS_STOP: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const GRACE_PERIOD_COVERS_DRAIN: RuleSpec = RuleSpec {
+pub(super) const GRACE_PERIOD_COVERS_DRAIN: Rule = Rule {
     id: "grace-period-covers-drain",
     allowed: "0, or at least brokers.clientRouteRefreshSeconds plus 105 seconds",
     hint: "set brokers.pod.terminationGracePeriodSeconds to 0 to derive it automatically",
@@ -45,7 +45,7 @@ pub(super) const GRACE_PERIOD_COVERS_DRAIN: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const DEADLINE_COVERS_ESTIMATE: RuleSpec = common::deadline_covers_estimate!(
+pub(super) const DEADLINE_COVERS_ESTIMATE: Rule = common::deadline_covers_estimate!(
     helper("removalSeconds"),
     &[
         "brokers.groups",

@@ -7,7 +7,7 @@ use crate::rules::prelude::*;
 const GROUPS: Int = int("brokers.groups");
 const SOURCE_GROUP: Int = int("brokers.newGroupsFrom");
 
-pub(super) const SOMETHING_IS_INSTALLED: RuleSpec = RuleSpec {
+pub(super) const SOMETHING_IS_INSTALLED: Rule = Rule {
     id: "something-is-installed",
     allowed: "name servers, brokers or both",
     hint: "set brokers.enabled to true, or nameServers.source to Own",
@@ -30,7 +30,7 @@ pub(super) const SOMETHING_IS_INSTALLED: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const OTHER_RELEASE_IS_ANOTHER: RuleSpec = RuleSpec {
+pub(super) const OTHER_RELEASE_IS_ANOTHER: Rule = Rule {
     id: "other-release-is-another",
     allowed: "the name of another release",
     hint: "set nameServers.release.name to the release that runs the name servers, or set nameServers.source to Own",
@@ -56,7 +56,7 @@ pub(super) const OTHER_RELEASE_IS_ANOTHER: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const ADDRESSES_ARE_DISTINCT: RuleSpec = RuleSpec {
+pub(super) const ADDRESSES_ARE_DISTINCT: Rule = Rule {
     id: "addresses-are-distinct",
     allowed: "each name server once, ignoring case",
     hint: "remove the duplicate address",
@@ -75,7 +75,7 @@ pub(super) const ADDRESSES_ARE_DISTINCT: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const KEY_VALUE_NAMESPACES_ARE_ADDITIONAL: RuleSpec = RuleSpec {
+pub(super) const KEY_VALUE_NAMESPACES_ARE_ADDITIONAL: Rule = Rule {
     id: "key-value-namespaces-are-additional",
     allowed: "namespaces other than ORDER_TOPIC_CONFIG",
     hint: "remove the entry; ORDER_TOPIC_CONFIG is always copied",
@@ -93,7 +93,7 @@ pub(super) const KEY_VALUE_NAMESPACES_ARE_ADDITIONAL: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const CONTROLLERS_ARE_ODD: RuleSpec = RuleSpec {
+pub(super) const CONTROLLERS_ARE_ODD: Rule = Rule {
     id: "controllers-are-odd",
     allowed: "an odd number: 1, 3, 5 or 7",
     hint: "set controllers.count to 3; an even count tolerates no additional failure",
@@ -109,7 +109,7 @@ pub(super) const CONTROLLERS_ARE_ODD: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const CONTROLLERS_HAVE_SOMEBODY_TO_ELECT: RuleSpec = RuleSpec {
+pub(super) const CONTROLLERS_HAVE_SOMEBODY_TO_ELECT: Rule = Rule {
     id: "controllers-have-somebody-to-elect",
     allowed: "brokers in this release, with at least one replica per group",
     hint: "set brokers.enabled to true and brokers.replicasPerGroup to at least 1, or controllers.enabled to false",
@@ -133,7 +133,7 @@ pub(super) const CONTROLLERS_HAVE_SOMEBODY_TO_ELECT: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const SYNCHRONOUS_REPLICATION_HAS_REPLICAS: RuleSpec = RuleSpec {
+pub(super) const SYNCHRONOUS_REPLICATION_HAS_REPLICAS: Rule = Rule {
     id: "synchronous-replication-has-replicas",
     allowed: "Synchronous only with at least one replica per group",
     hint: "set brokers.replicasPerGroup to at least 1, or brokers.replication to Asynchronous; otherwise no send succeeds",
@@ -157,7 +157,7 @@ pub(super) const SYNCHRONOUS_REPLICATION_HAS_REPLICAS: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const SOURCE_GROUP_EXISTS: RuleSpec = RuleSpec {
+pub(super) const SOURCE_GROUP_EXISTS: Rule = Rule {
     id: "source-group-exists",
     allowed: "less than brokers.groups",
     hint: "set brokers.newGroupsFrom to the index of an existing group, starting at 0",

@@ -26,7 +26,7 @@ const BROKER_TAG: Text = text("brokers.image.tag");
 const PROXY_TAG: Text = text("proxy.image.tag");
 const HAS_ACL: Bool = is_set("accessControl.secretName");
 
-pub(super) const PROXY_SERVES_BROKERS_OF_VERSION_5: RuleSpec = RuleSpec {
+pub(super) const PROXY_SERVES_BROKERS_OF_VERSION_5: Rule = Rule {
     id: "proxy-serves-brokers-of-version-5",
     allowed: "brokers in this release at version 5.0 or newer, and proxies at 5.1.1 or newer",
     hint: "set brokers.enabled to true and raise brokers.image.tag and proxy.image.tag, or set proxy.enabled to false",
@@ -56,7 +56,7 @@ pub(super) const PROXY_SERVES_BROKERS_OF_VERSION_5: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const METRICS_ARE_OF_VERSION_5_1: RuleSpec = RuleSpec {
+pub(super) const METRICS_ARE_OF_VERSION_5_1: Rule = Rule {
     id: "metrics-are-of-version-5-1",
     allowed: "broker version 5.1 or newer while metrics.enabled is true",
     hint: "raise brokers.image.tag, or set metrics.enabled to false",
@@ -77,7 +77,7 @@ pub(super) const METRICS_ARE_OF_VERSION_5_1: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const CONTROLLERS_ARE_OF_VERSION_5_2: RuleSpec = RuleSpec {
+pub(super) const CONTROLLERS_ARE_OF_VERSION_5_2: Rule = Rule {
     id: "controllers-are-of-version-5-2",
     allowed: "broker and controller version 5.2.0 or newer",
     hint: "raise brokers.image.tag and controllers.image.tag, or set controllers.enabled to false",
@@ -95,7 +95,7 @@ pub(super) const CONTROLLERS_ARE_OF_VERSION_5_2: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const ELECTED_BROKERS_KNOW_HOW_FAR_CONSUMERS_ARE: RuleSpec = RuleSpec {
+pub(super) const ELECTED_BROKERS_KNOW_HOW_FAR_CONSUMERS_ARE: Rule = Rule {
     id: "elected-brokers-know-how-far-consumers-are",
     allowed: "a version other than 5.5.0 while controllers.enabled is true",
     hint: "set brokers.image.tag to 5.4.0; 5.5.0 does not replicate consumer offsets, so consumers can miss messages after a failover",
@@ -116,7 +116,7 @@ pub(super) const ELECTED_BROKERS_KNOW_HOW_FAR_CONSUMERS_ARE: RuleSpec = RuleSpec
     ],
 };
 
-pub(super) const ACCESS_CONTROL_IS_OF_VERSION_4_OR_5_3_3: RuleSpec = RuleSpec {
+pub(super) const ACCESS_CONTROL_IS_OF_VERSION_4_OR_5_3_3: Rule = Rule {
     id: "access-control-is-of-version-4-or-5-3-3",
     allowed: "with ACL, brokers at version 4, or brokers and proxies at version 5.3.3 or newer",
     hint: "raise the image tag to 5.3.3 or newer, or clear accessControl.secretName",
@@ -147,7 +147,7 @@ pub(super) const ACCESS_CONTROL_IS_OF_VERSION_4_OR_5_3_3: RuleSpec = RuleSpec {
     ],
 };
 
-pub(super) const ACCESS_CONTROL_OF_VERSION_4_HAS_NO_REPLICAS: RuleSpec = RuleSpec {
+pub(super) const ACCESS_CONTROL_OF_VERSION_4_HAS_NO_REPLICAS: Rule = Rule {
     id: "access-control-of-version-4-has-no-replicas",
     allowed: "0 with ACL on RocketMQ 4, whose replicas do not sign requests to their master",
     hint: "set brokers.replicasPerGroup to 0, raise brokers.image.tag to 5.3.3 or newer, or clear accessControl.secretName",

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use midships_model::manifest::values::ContinuousBackupSettings;
+use midships_model::backup::continuous::ContinuousBackupSettings;
 
 use crate::Result;
 use crate::continuous::{RecordingTimeline, UnrestorablePeriod};

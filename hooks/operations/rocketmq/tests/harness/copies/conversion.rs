@@ -1,6 +1,6 @@
 //! The conversion of a group from fixed roles to controllers.
 
-use midships_model::manifest::values::BrokerNamingScheme;
+use midships_model::rocketmq::BrokerNamingScheme;
 use midships_model::rocketmq::Values;
 use midships_operations_rocketmq::DesiredRelease;
 use serde_json::json;
@@ -11,13 +11,10 @@ use super::*;
 fn release(has_controllers: bool, groups: u32) -> DesiredRelease {
     let mut values = Values::default();
     (values.brokers.groups, values.brokers.replicas_per_group) = (groups, 2);
+    values.brokers.naming = BrokerNamingScheme::Roles;
     values.controllers.enabled = has_controllers;
     let file = json!({"format": 1, "chart": "rocketmq", "chartVersion": "0.6.0", "release": "r", "namespace": "shop", "fullName": "r", "templates": {}, "values": values});
-    DesiredRelease::named(
-        &serde_json::from_value(file).unwrap(),
-        BrokerNamingScheme::Roles,
-        None,
-    )
+    DesiredRelease::of(&serde_json::from_value(file).unwrap(), None)
 }
 
 /// A group with fixed roles, whose master accepts two more messages while it stops.

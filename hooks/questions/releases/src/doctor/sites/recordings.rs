@@ -4,7 +4,7 @@
 use midships_model::backup::Location;
 use midships_model::backup::location::StoreType;
 use midships_model::desired::DesiredRelease;
-use midships_model::manifest::values::ClusterReplication;
+use midships_model::redis_cluster::replication::ClusterReplication;
 use serde_json::{Value, json};
 
 use super::site::{LinkKind, Recordings, RemoteAddress, Role, Site};

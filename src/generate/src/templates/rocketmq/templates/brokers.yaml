@@ -127,7 +127,7 @@
             exec:
               command: ["sh", "/scripts/opening.sh"]
 << startup_timing(2, "div (add (int $.Values.brokers.pod.startupSeconds) " ~ (replicaWait + 1) ~ ") 2", 60) >>
-            {{- else if and $.midships.probesRegistration (or (eq $number 0) $.Values.controllers.enabled) }}
+            {{- else if or (eq $number 0) $.Values.controllers.enabled }}
             exec:
               command: ["sh", "/scripts/opening.sh"]
 << startup_timing(5, "div (add (int $.Values.brokers.pod.startupSeconds) 4) 5", 60) >>
