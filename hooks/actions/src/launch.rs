@@ -9,7 +9,7 @@ use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use kube::{Resource, ResourceExt};
 use midships_client_kubernetes::caller::Result;
 use midships_client_kubernetes::fields::component_of;
-use midships_client_kubernetes::{ApplyMode, Client, DynApi, ReleaseRef, UserFacingError};
+use midships_client_kubernetes::{Api, ApplyMode, Client, ReleaseRef, UserFacingError};
 use midships_model::charts;
 use midships_model::desired::DesiredRelease;
 use midships_model::input::HookInput;
@@ -49,7 +49,7 @@ pub enum Action {
 /// Fails if the action does not apply to the release, or the caller lacks permission. Checks that
 /// depend on the servers' state run later, in the Job.
 pub fn start<'a>(
-    api: &'a dyn DynApi,
+    api: &'a dyn Api,
     place: &'a ReleaseRef,
     action: Action,
     pods: &'a [&str],
@@ -59,7 +59,7 @@ pub fn start<'a>(
 }
 
 async fn launch(
-    api: &dyn DynApi,
+    api: &dyn Api,
     place: &ReleaseRef,
     action: Action,
     names: &[&str],
@@ -211,7 +211,7 @@ fn recovery_rules(release: &DesiredRelease<Value>, pods: &[Pod]) -> Result<Extra
 /// name. `request` is the task's input. It appears in the Job's arguments, so it must not be
 /// secret.
 pub fn start_task<'a>(
-    api: &'a dyn DynApi,
+    api: &'a dyn Api,
     place: &'a ReleaseRef,
     request: &'a Value,
 ) -> BoxFuture<'a, Result<String>> {
@@ -226,7 +226,7 @@ pub fn start_task<'a>(
     })
 }
 
-fn client(api: &dyn DynApi, place: &ReleaseRef) -> Result<Client> {
+fn client(api: &dyn Api, place: &ReleaseRef) -> Result<Client> {
     api.client(&place.namespace)
         .ok_or_else(|| UserFacingError::unusable("this connection cannot start Jobs"))
 }

@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use midships_client_kubernetes::caller::{DynApi, Result};
+use midships_client_kubernetes::caller::{Api, Result};
 use midships_client_kubernetes::fields::{component_of, has_condition};
 use midships_client_kubernetes::objects::{CLUSTER_LABEL, RESTART_ANNOTATION};
 use midships_client_kubernetes::{
@@ -55,7 +55,7 @@ pub(crate) async fn check(client: &Client, place: &ReleaseRef, pods: &[Pod]) -> 
 /// The check passes if the caller may not read the release. It fails if admission denies the pod,
 /// or the dry run is inconclusive.
 pub fn check_admission<'a>(
-    api: &'a dyn DynApi,
+    api: &'a dyn Api,
     place: &'a ReleaseRef,
     named: &'a (dyn Fn(&str) -> bool + Sync),
 ) -> BoxFuture<'a, Result<()>> {
@@ -68,7 +68,7 @@ pub fn check_admission<'a>(
 }
 
 async fn denial(
-    api: &dyn DynApi,
+    api: &dyn Api,
     place: &ReleaseRef,
     named: &(dyn Fn(&str) -> bool + Sync),
 ) -> Result<Option<Problem>> {

@@ -2,7 +2,7 @@
 //! connections.
 
 use midships_client_kubernetes::caller::Result;
-use midships_client_kubernetes::{DynApi, JournalAndLeaseStore, ReleaseRef, UserFacingError};
+use midships_client_kubernetes::{Api, JournalAndLeaseStore, ReleaseRef, UserFacingError};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -54,7 +54,7 @@ impl Preview {
     ///
     /// # Errors
     /// When the Event cannot be created.
-    pub async fn record(&self, api: &dyn DynApi, place: &ReleaseRef) -> Result<()> {
+    pub async fn record(&self, api: &dyn Api, place: &ReleaseRef) -> Result<()> {
         let client = api
             .client(&place.namespace)
             .ok_or_else(|| UserFacingError::unusable("this connection cannot create Events"))?;

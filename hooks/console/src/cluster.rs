@@ -5,11 +5,13 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use axum::http::{Request, Response, StatusCode, Uri, header};
+use futures::future::BoxFuture;
 use http_body_util::{BodyExt, Limited};
 use k8s_openapi::api::authentication::v1::SelfSubjectReview;
 use k8s_openapi::api::authorization::v1::SelfSubjectRulesReview;
 use kube::client::{Body, Connection};
 use kube::config::Config;
+use midships_client_kubernetes::Transport;
 use midships_client_kubernetes::caller::resources;
 use midships_client_kubernetes::{Client, ResourceApi};
 use midships_questions_releases::{Api, UserFacingError};
@@ -17,6 +19,7 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde_json::value::RawValue;
 use snafu::{ResultExt, Snafu};
 
 use crate::caller::CallerToken;
@@ -310,16 +313,27 @@ pub(crate) struct CallerApi<'a> {
     caller: &'a CallerToken,
 }
 
-impl Api for CallerApi<'_> {
-    async fn ask<T: DeserializeOwned + Send>(
-        &self,
-        object: &str,
-        request: Request<Vec<u8>>,
-    ) -> Result<T, UserFacingError> {
-        let answer = self.cluster.ask(self.caller, object, request).await;
-        answer.map_err(|ProblemDetails { status, detail, .. }| UserFacingError { status, detail })
+impl Transport<UserFacingError> for CallerApi<'_> {
+    fn send<'a>(
+        &'a self,
+        object: &'a str,
+        request: http::Request<Vec<u8>>,
+    ) -> BoxFuture<'a, Result<Vec<u8>, UserFacingError>> {
+        Box::pin(async move {
+            let answer = self
+                .cluster
+                .ask::<Box<RawValue>>(self.caller, object, request)
+                .await;
+            let body = answer.map_err(|ProblemDetails { status, detail, .. }| UserFacingError {
+                status,
+                detail,
+            })?;
+            Ok(Box::<str>::from(body).into_boxed_bytes().into())
+        })
     }
+}
 
+impl Api for CallerApi<'_> {
     fn client(&self, namespace: &str) -> Option<Client> {
         let (shared, authorization) = (self.cluster.client.clone(), self.caller.authorization());
         let signed = tower::service_fn(move |mut request: Request<Body>| {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
-use midships_client_kubernetes::DynApi;
+use midships_client_kubernetes::Api;
 use midships_client_kubernetes::caller::resources;
 
 use crate::problem::Result;
@@ -46,7 +46,7 @@ pub(crate) fn from_template(cron_job: &CronJob, name: String, is_controlled: boo
 }
 
 /// The pods of this Job, without those of an earlier Job with the same name.
-pub(crate) async fn pods(api: &dyn DynApi, namespace: &str, job: &Job) -> Result<Vec<Pod>> {
+pub(crate) async fn pods(api: &dyn Api, namespace: &str, job: &Job) -> Result<Vec<Pod>> {
     let uid = job.metadata.uid.as_deref().unwrap_or_default();
     let labels = format!("batch.kubernetes.io/controller-uid={uid}");
     Ok(resources(api, Some(namespace)).list(&labels).await?)

@@ -470,7 +470,7 @@ where
         let fresh = self.fresh();
         let mut world = SimulatedWorld::new(&fresh, "first");
         let planned = runner::plan_only(&mut world, self.scenario.operation);
-        let survey = self.scenario.operation.limits();
+        let survey = self.scenario.operation.identity().limits;
         let mut seconds = survey.seconds;
         if let Ok(runner::DryRunResult {
             planning: crate::step::PlanningOutcome::Steps(steps),

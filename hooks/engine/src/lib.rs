@@ -23,7 +23,7 @@
 //!
 //! ```
 //! use midships_engine::step::{
-//!     Direction, Limits, Memory, Operation, Phase, Planning, Seen, Step, Verdict,
+//!     Direction, Limits, Memory, Operation, OperationIdentity, Phase, PlanningOutcome, Responses, Step, Verdict,
 //! };
 //! use serde::{Deserialize, Serialize};
 //!
@@ -40,11 +40,11 @@
 //!         "server_writable".to_owned()
 //!     }
 //!
-//!     fn observe(&self, _: Direction, seen: &Seen<(), bool>) -> Vec<()> {
+//!     fn observe(&self, _: Direction, seen: &Responses<(), bool>) -> Vec<()> {
 //!         seen.unasked([()])
 //!     }
 //!
-//!     fn assess(&self, _: Direction, seen: &Seen<(), bool>) -> Verdict<&'static str> {
+//!     fn assess(&self, _: Direction, seen: &Responses<(), bool>) -> Verdict<&'static str> {
 //!         match seen.answer(&()) {
 //!             Some(Ok(true)) => Verdict::Done,
 //!             Some(Ok(false)) => Verdict::Act {
@@ -70,42 +70,30 @@
 //! impl Operation for AllowWrites {
 //!     type Step = ServerWritable;
 //!
-//!     fn name(&self) -> &'static str {
-//!         "allow_writes"
+//!     fn identity(&self) -> OperationIdentity {
+//!         OperationIdentity::new("allow_writes", Phase::After, "writable")
 //!     }
 //!
-//!     fn phase(&self) -> &'static str {
-//!         Phase::After.as_str()
-//!     }
-//!
-//!     fn fingerprint(&self) -> String {
-//!         "writable".to_owned()
-//!     }
-//!
-//!     fn limits(&self) -> Limits {
-//!         Limits::default()
-//!     }
-//!
-//!     fn observe(&self, seen: &Seen<(), bool>) -> Vec<()> {
+//!     fn observe(&self, seen: &Responses<(), bool>) -> Vec<()> {
 //!         seen.unasked([()])
 //!     }
 //!
-//!     fn plan(&self, seen: &Seen<(), bool>) -> Planning<ServerWritable> {
+//!     fn plan(&self, seen: &Responses<(), bool>) -> PlanningOutcome<ServerWritable> {
 //!         match seen.answer(&()) {
-//!             Some(Ok(true)) => Planning::Nothing {
+//!             Some(Ok(true)) => PlanningOutcome::Nothing {
 //!                 why: "the server is writable".to_owned(),
 //!             },
-//!             _ => Planning::Steps(vec![ServerWritable]),
+//!             _ => PlanningOutcome::Steps(vec![ServerWritable]),
 //!         }
 //!     }
 //! }
 //!
 //! // The runner sends queries until `observe` returns none, and then asks for the plan.
-//! let mut seen: Seen<(), bool> = Seen::new(0, Memory::new());
+//! let mut seen: Responses<(), bool> = Responses::new(0, Memory::new());
 //! assert_eq!(AllowWrites.observe(&seen).len(), 1);
 //! seen.answers.insert((), Ok(false));
 //! assert!(AllowWrites.observe(&seen).is_empty());
-//! assert!(matches!(AllowWrites.plan(&seen), Planning::Steps(_)));
+//! assert!(matches!(AllowWrites.plan(&seen), PlanningOutcome::Steps(_)));
 //!
 //! // The step returns its command for as long as the server is read-only.
 //! let verdict = ServerWritable.assess(Direction::Doing, &seen);

@@ -5,7 +5,9 @@ use crate::lease;
 use crate::remedy::Remedy::{Reapply, Rollback};
 use crate::report::Outcome;
 use crate::runner::{self, PlanningTime, REPAIR_PHASE, is_abandonable};
-use crate::step::{Limits, Operation, PlanningOutcome, Problem, Responses, Step};
+use crate::step::{
+    Limits, Operation, OperationIdentity, PlanningOutcome, Problem, Responses, Step,
+};
 use crate::world::{Interrupted, RunnerIo, StoreFault};
 
 /// The result of a self-healing run.
@@ -100,22 +102,13 @@ struct SelfHealingOperation<'a, S> {
 impl<S: Step> Operation for SelfHealingOperation<'_, S> {
     type Step = S;
 
-    fn name(&self) -> &'static str {
-        self.operation.name()
-    }
-
-    fn phase(&self) -> &'static str {
-        REPAIR_PHASE
-    }
-
-    /// Returns a value that is unique to this run, so that the next run plans again instead of
-    /// resuming a stuck repair forever.
-    fn fingerprint(&self) -> String {
-        self.identity.to_owned()
-    }
-
-    fn limits(&self) -> Limits {
-        self.operation.limits()
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity {
+            phase: REPAIR_PHASE, // Returns a value that is unique to this run, so that the next run plans again instead of
+            // resuming a stuck repair forever.
+            fingerprint: self.identity.to_owned(),
+            ..self.operation.identity()
+        }
     }
 
     fn observe(&self, seen: &Responses<S::Query, S::Answer>) -> Vec<S::Query> {

@@ -280,24 +280,50 @@ impl Phase {
     }
 }
 
+/// The constant properties of an [`Operation`].
+#[derive(Clone, Debug)]
+pub struct OperationIdentity {
+    /// Its name, verb first: `change_name_servers`.
+    pub name: &'static str,
+    /// The Helm hook phase in which it runs, such as `before` or `after`.
+    pub phase: &'static str,
+    /// A digest of the desired state. A plan is resumed only under the fingerprint that it was created for.
+    pub fingerprint: String,
+    /// The limits that apply to planning.
+    pub limits: Limits,
+}
+
+impl OperationIdentity {
+    /// An identity with the default limits.
+    #[must_use]
+    pub fn new(name: &'static str, phase: Phase, fingerprint: &str) -> Self {
+        Self {
+            name,
+            phase: phase.as_str(),
+            fingerprint: fingerprint.to_owned(),
+            limits: Limits::default(),
+        }
+    }
+
+    /// Replaces the limits.
+    #[must_use]
+    pub fn within(self, limits: Limits) -> Self {
+        Self { limits, ..self }
+    }
+}
+
 /// A procedure on a live cluster that brings it to one desired state.
 pub trait Operation {
     /// The type of the steps in its plans.
     type Step: Step;
 
-    /// Its name, verb first: `change_name_servers`.
-    fn name(&self) -> &'static str;
+    /// What identifies its plans in the journal, and how long it may plan.
+    fn identity(&self) -> OperationIdentity;
 
-    /// The Helm hook phase in which the operation runs, `before` or `after`. It is part of a plan's
-    /// identity.
-    fn phase(&self) -> &'static str;
-
-    /// A digest of the desired state. A plan is resumed only under the fingerprint that it was
-    /// created for.
-    fn fingerprint(&self) -> String;
-
-    /// The limits that apply to planning.
-    fn limits(&self) -> Limits;
+    /// The name in its identity.
+    fn name(&self) -> &'static str {
+        self.identity().name
+    }
 
     /// The next round of queries for planning. An empty list ends the observation.
     fn observe(

@@ -9,10 +9,12 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use futures::future::BoxFuture;
 use jiff::{SignedDuration, Timestamp};
 use midships_backup::continuous::{LogChain, RecordingDirectory, shown};
 use midships_backup::manifest::Manifest;
 use midships_backup::store::Store;
+use midships_client_kubernetes::Transport;
 use midships_engine::journal::{Journal, hexadecimal};
 use midships_engine::step::Step;
 use midships_engine::world::StoredJournal;
@@ -27,7 +29,6 @@ use midships_operations_guards::steps::GuardStep;
 use midships_operations_members::MemberStep;
 use midships_operations_rabbitmq::agent;
 use midships_operations_rabbitmq::steps::RabbitmqStep;
-use midships_operations_redis::cluster_standby::SiteStep;
 use midships_operations_redis::steps::RedisStep;
 use midships_operations_rocketmq::copies::CopyStep;
 use midships_operations_rocketmq::restore_masters::steps::RestoreStep;
@@ -114,8 +115,8 @@ fn released_redis_journals_open() {
 
 #[test]
 fn released_site_journals_open() {
-    assert_journals_open::<SiteStep>("journals/redis");
-    assert_journals_open::<SiteStep>("journals/sites");
+    assert_journals_open::<RedisStep>("journals/redis");
+    assert_journals_open::<RedisStep>("journals/sites");
 }
 
 #[test]
@@ -446,15 +447,20 @@ fn released_recordings_are_replayed() {
 /// An API server with one object.
 struct Holding(Value);
 
-impl Api for Holding {
-    fn ask<T: DeserializeOwned + Send>(
-        &self,
-        _: &str,
-        _: http::Request<Vec<u8>>,
-    ) -> impl Future<Output = Result<T, UserFacingError>> + Send {
-        std::future::ready(Ok(T::deserialize(&self.0).unwrap()))
+impl Transport<UserFacingError> for Holding {
+    fn send<'a>(
+        &'a self,
+        _: &'a str,
+        request: http::Request<Vec<u8>>,
+    ) -> BoxFuture<'a, Result<Vec<u8>, UserFacingError>> {
+        Box::pin(async move {
+            drop(request);
+            Ok(self.0.to_string().into_bytes())
+        })
     }
 }
+
+impl Api for Holding {}
 
 #[tokio::test]
 async fn released_saved_logs_open() {
@@ -550,16 +556,17 @@ impl Leased {
     }
 }
 
-impl Api for Leased {
-    fn ask<T: DeserializeOwned + Send>(
-        &self,
-        _: &str,
+impl Transport<UserFacingError> for Leased {
+    fn send<'a>(
+        &'a self,
+        _: &'a str,
         request: http::Request<Vec<u8>>,
-    ) -> impl Future<Output = Result<T, UserFacingError>> + Send {
-        let response = self.respond(request.uri());
-        std::future::ready(response.map(|it| T::deserialize(it).unwrap()))
+    ) -> BoxFuture<'a, Result<Vec<u8>, UserFacingError>> {
+        Box::pin(async move { Ok(self.respond(request.uri())?.to_string().into_bytes()) })
     }
 }
+
+impl Api for Leased {}
 
 /// A start skips a count whose key or name has changed. Only running servers produce the names, so this test finds them in the sources.
 #[test]

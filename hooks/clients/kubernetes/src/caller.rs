@@ -12,15 +12,7 @@ use crate::error::Error;
 use crate::resources::{ResourceApi, Transport, TransportError};
 
 /// The Kubernetes API, with the caller's RBAC permissions.
-pub trait Api: Sync {
-    /// Sends a request for a Kubernetes object or list, and parses the response. Error messages use
-    /// `object` as the name of what was requested.
-    fn ask<T: DeserializeOwned + Send>(
-        &self,
-        object: &str,
-        request: Request<Vec<u8>>,
-    ) -> impl Future<Output = Result<T>> + Send;
-
+pub trait Api: Transport<UserFacingError> {
     /// A client with the caller's RBAC permissions, for port-forwarding and for commands in pods.
     /// Without one, servers can only be reached directly.
     fn client(&self, _namespace: &str) -> Option<Client> {
@@ -50,59 +42,9 @@ pub trait Api: Sync {
     }
 }
 
-/// [`Api`] as a trait object, so that code that uses it is compiled only once, and not for each
-/// implementation.
-pub trait DynApi: Transport<UserFacingError> {
-    /// See [`Api::client`].
-    fn client(&self, namespace: &str) -> Option<Client>;
-    /// See [`Api::is_in_cluster`].
-    fn is_in_cluster(&self) -> bool;
-    /// See [`Api::is_remote`].
-    fn is_remote(&self) -> bool;
-    /// See [`Api::trusts_pod_ips`].
-    fn trusts_pod_ips(&self) -> bool;
-    /// See [`Api::context`].
-    fn context(&self) -> Option<&str>;
-}
-
-impl<A: Api> Transport<UserFacingError> for A {
-    fn send<'a>(
-        &'a self,
-        object: &'a str,
-        request: Request<Vec<u8>>,
-    ) -> BoxFuture<'a, Result<Vec<u8>>> {
-        Box::pin(async move {
-            let body: Box<RawValue> = self.ask(object, request).await?;
-            Ok(Box::<str>::from(body).into_boxed_bytes().into())
-        })
-    }
-}
-
-impl<A: Api> DynApi for A {
-    fn client(&self, namespace: &str) -> Option<Client> {
-        Api::client(self, namespace)
-    }
-
-    fn is_in_cluster(&self) -> bool {
-        Api::is_in_cluster(self)
-    }
-
-    fn is_remote(&self) -> bool {
-        Api::is_remote(self)
-    }
-
-    fn trusts_pod_ips(&self) -> bool {
-        Api::trusts_pod_ips(self)
-    }
-
-    fn context(&self) -> Option<&str> {
-        Api::context(self)
-    }
-}
-
 /// The objects of a kind in a namespace, or in the whole cluster.
 pub fn resources<'a, K: Resource<DynamicType = ()>>(
-    api: &'a dyn DynApi,
+    api: &'a dyn Api,
     namespace: Option<&str>,
 ) -> ResourceApi<'a, K, UserFacingError> {
     ResourceApi::of(api, namespace)

@@ -1,6 +1,6 @@
 //! The Kubernetes API client of the hook Jobs, the CLI and the console.
 //!
-//! Every request for an object is made by [`ResourceApi`]. A [`Client`] sends it with this process's credentials, and a [`DynApi`] with
+//! Every request for an object is made by [`ResourceApi`]. A [`Client`] sends it with this process's credentials, and a [`Api`] with
 //! those of a user. [`JournalAndLeaseStore`] holds the journal and the lease, and [`release`] reads Helm's record of a release.
 //!
 //! Operations send a [`Query`] or a [`Command`], and see the simplified types of [`objects`].
@@ -35,7 +35,7 @@ pub mod resources;
 pub mod store;
 mod transport;
 
-pub use caller::{DynApi, UserFacingError};
+pub use caller::{Api, UserFacingError};
 pub use client::{Client, TIMEOUT};
 pub use error::Error;
 pub use event::Reason;

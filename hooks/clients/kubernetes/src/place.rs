@@ -5,7 +5,7 @@ use kube::{Resource, ResourceExt};
 use midships_model::input::HookInput;
 use serde::de::DeserializeOwned;
 
-use crate::caller::{DynApi, Result, UserFacingError, resources};
+use crate::caller::{Api, Result, UserFacingError, resources};
 use crate::objects::CLUSTER_LABEL;
 use crate::resources::ResourceApi;
 
@@ -41,13 +41,13 @@ impl ReleaseRef {
     /// The objects of a kind in the release's namespace.
     pub fn resources<'a, K: Resource<DynamicType = ()>>(
         &self,
-        api: &'a dyn DynApi,
+        api: &'a dyn Api,
     ) -> ResourceApi<'a, K, UserFacingError> {
         resources(api, Some(&self.namespace))
     }
 
     /// The release's objects of a kind, sorted by name.
-    pub async fn objects<K>(&self, api: &dyn DynApi) -> Result<Vec<K>>
+    pub async fn objects<K>(&self, api: &dyn Api) -> Result<Vec<K>>
     where
         K: Resource<DynamicType = ()> + DeserializeOwned,
     {
@@ -56,7 +56,7 @@ impl ReleaseRef {
     }
 
     /// Like [`Self::objects`], but only those of the hook.
-    pub async fn hook_objects<K>(&self, api: &dyn DynApi) -> Result<Vec<K>>
+    pub async fn hook_objects<K>(&self, api: &dyn Api) -> Result<Vec<K>>
     where
         K: Resource<DynamicType = ()> + DeserializeOwned,
     {
@@ -81,7 +81,7 @@ impl ReleaseRef {
     }
 
     /// Reads the hook's input, including the desired state, for the release's deployed revision.
-    pub async fn applied(&self, api: &dyn DynApi) -> Result<HookInput> {
+    pub async fn applied(&self, api: &dyn Api) -> Result<HookInput> {
         input_of(self.applied_map(&self.hook_objects(api).await?)?)
     }
 

@@ -90,8 +90,8 @@ impl Plan {
         let plan = Self {
             format: FORMAT,
             operation: operation.name().to_owned(),
-            phase: operation.phase().to_owned(),
-            fingerprint: operation.fingerprint(),
+            phase: operation.identity().phase.to_owned(),
+            fingerprint: operation.identity().fingerprint,
             version: env!("CARGO_PKG_VERSION").to_owned(),
             epoch,
             made,

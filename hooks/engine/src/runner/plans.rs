@@ -67,7 +67,7 @@ where
             let maker = operations
                 .iter()
                 .filter(|operation| operation.name() == open.plan.operation)
-                .min_by_key(|operation| operation.fingerprint() != open.plan.fingerprint);
+                .min_by_key(|operation| operation.identity().fingerprint != open.plan.fingerprint);
             self.operation = maker.copied().unwrap_or(self.operation);
             match self.settle(&open)? {
                 // The resumed operation is done. Continue, because the run's other operations may
@@ -105,7 +105,7 @@ where
         // Check whether the open plan is for this run's operation and desired state. Its hook phase
         // (before or after the upgrade) is ignored: such a plan is continued first, and this run's
         // own phase is planned afterwards.
-        let same = same_operation && plan.fingerprint == self.operation.fingerprint();
+        let same = same_operation && plan.fingerprint == self.operation.identity().fingerprint;
         if open.effective() == 0 && open.state != PlanState::Unwound && !same {
             // No step has had an effect, so the plan can be dropped whichever operation created it.
             self.close(PlanOutcome::Superseded)?;
@@ -114,7 +114,7 @@ where
         // A self-healing run neither finishes nor undoes a plan that a Helm hook left open. A plan
         // that self-healing left open never blocks a Helm hook.
         let is_responsible = plan.phase == REPAIR_PHASE
-            || (same_operation && self.operation.phase() != REPAIR_PHASE);
+            || (same_operation && self.operation.identity().phase != REPAIR_PHASE);
         if !is_responsible && !is_abandonable::<S>(open) {
             return Ok(OpenPlanResolution::Ended(Outcome::Refused(Problem {
                 object: "journal".to_owned(),
@@ -150,7 +150,7 @@ where
         same: bool,
     ) -> Result<OpenPlanResolution, StopReason> {
         let plan = &open.plan;
-        let own = same && plan.phase == self.operation.phase();
+        let own = same && plan.phase == self.operation.identity().phase;
         // A plan from another phase or desired state may be abandoned if all its steps allow that.
         // Otherwise it would block new Helm values, which may be the only way to repair the
         // cluster.

@@ -52,11 +52,11 @@ impl<S: Step> PlanningState<'_, S> {
             seconds,
             poll_milliseconds,
             ..
-        } = self.operation.limits();
+        } = self.operation.identity().limits;
         let (began, poll_milliseconds) = (world.now(), world.idle_poll(poll_milliseconds));
         world.report(&ProgressMessage::SurveyStarted {
             operation: self.operation.name().to_owned(),
-            phase: self.operation.phase().to_owned(),
+            phase: self.operation.identity().phase.to_owned(),
         });
         loop {
             let planning = self.observe_once(world)?;
@@ -114,7 +114,7 @@ impl<S: Step> PlanningState<'_, S> {
     where
         W: RunnerIo<Query = S::Query, Answer = S::Answer, Command = S::Command>,
     {
-        let rounds = self.operation.limits().rounds;
+        let rounds = self.operation.identity().limits.rounds;
         let mut seen = Responses::new(world.now(), Memory::new());
         for _ in 0..rounds {
             let queries = seen.unasked(self.operation.observe(&seen));

@@ -5,7 +5,8 @@ use std::sync::{Arc, Mutex};
 use midships_engine::journal::Journal;
 use midships_engine::simulation::{SharedState, SharedStateHandle, locked};
 use midships_engine::step::{
-    Direction, Limits, Memory, Operation, PlanningOutcome, Problem, Responses, Step, Verdict,
+    Direction, Limits, Memory, Operation, OperationIdentity, PlanningOutcome, Problem, Responses,
+    Step, Verdict,
 };
 use serde::{Deserialize, Serialize};
 
@@ -84,20 +85,13 @@ impl Step for Rollout {
 impl Operation for Rollout {
     type Step = Self;
 
-    fn name(&self) -> &'static str {
-        "roll_out"
-    }
-
-    fn phase(&self) -> &'static str {
-        "after"
-    }
-
-    fn fingerprint(&self) -> String {
-        "bad values".to_owned()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits::default()
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity {
+            name: "roll_out",
+            phase: "after",
+            fingerprint: "bad values".to_owned(),
+            limits: Limits::default(),
+        }
     }
 
     fn observe(&self, _: &Responses<Query, Answer>) -> Vec<Query> {
@@ -124,20 +118,13 @@ pub(crate) struct Correction(pub &'static str);
 impl Operation for Correction {
     type Step = Rollout;
 
-    fn name(&self) -> &'static str {
-        self.0
-    }
-
-    fn phase(&self) -> &'static str {
-        "before"
-    }
-
-    fn fingerprint(&self) -> String {
-        "good values".to_owned()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits::default()
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity {
+            name: self.0,
+            phase: "before",
+            fingerprint: "good values".to_owned(),
+            limits: Limits::default(),
+        }
     }
 
     fn observe(&self, _: &Responses<Query, Answer>) -> Vec<Query> {

@@ -10,7 +10,8 @@ use midships_engine::simulation::{
     SimulatedWorld, Simulation, locked,
 };
 use midships_engine::step::{
-    Direction, Limits, Moment, Operation, PlanningOutcome, Problem, RequestFailure, Responses,
+    Direction, Limits, Moment, Operation, OperationIdentity, PlanningOutcome, Problem,
+    RequestFailure, Responses,
 };
 use midships_engine::world::{
     CommandFault, CommandPermit, Interrupted, LeaseRecord, RunnerIo, StoreFault, StoredJournal,
@@ -701,23 +702,16 @@ struct Curious {
 impl Operation for Curious {
     type Step = ToyStep;
 
-    fn name(&self) -> &'static str {
-        "be_curious"
-    }
-
-    fn phase(&self) -> &'static str {
-        "after"
-    }
-
-    fn fingerprint(&self) -> String {
-        String::new()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits {
-            seconds: 9,
-            rounds: 3,
-            ..Limits::default()
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity {
+            name: "be_curious",
+            phase: "after",
+            fingerprint: String::new(),
+            limits: Limits {
+                seconds: 9,
+                rounds: 3,
+                ..Limits::default()
+            },
         }
     }
 

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 
 use midships_engine::simulation::Simulation;
 use midships_engine::step::{
-    Direction, Limits, Memory, Moment, Operation, PlanningOutcome, Problem, RequestFailure,
-    Responses, Step, Verdict,
+    Direction, Limits, Memory, Moment, Operation, OperationIdentity, PlanningOutcome, Problem,
+    RequestFailure, Responses, Step, Verdict,
 };
 use midships_engine::world::CommandFault;
 use serde::{Deserialize, Serialize};
@@ -402,25 +402,18 @@ impl ChangeSetting {
 impl Operation for ChangeSetting {
     type Step = ToyStep;
 
-    fn name(&self) -> &'static str {
-        self.name
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase
-    }
-
-    fn fingerprint(&self) -> String {
-        format!("setting {} retire {}", self.setting, self.retire)
-    }
-
-    fn limits(&self) -> Limits {
-        Limits {
-            seconds: 20,
-            attempts: 1,
-            rounds: 2,
-            poll_milliseconds: 500,
-            ..Limits::default()
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity {
+            name: self.name,
+            phase: self.phase,
+            fingerprint: format!("setting {} retire {}", self.setting, self.retire),
+            limits: Limits {
+                seconds: 20,
+                attempts: 1,
+                rounds: 2,
+                poll_milliseconds: 500,
+                ..Limits::default()
+            },
         }
     }
 

@@ -46,10 +46,10 @@ where
         // Planning can discover servers, such as a transfer's brokers, whose network policies do
         // not admit this pod yet.
         while matches!(planning, PlanningOutcome::Wait { .. }) && world.elapsed() < patience {
-            world.pause(operation.limits().poll_milliseconds)?;
+            world.pause(operation.identity().limits.poll_milliseconds)?;
             planning = runner::plan_once(world, operation.as_ref())?;
         }
-        let (name, phase) = (operation.name(), operation.phase());
+        let (name, phase) = (operation.name(), operation.identity().phase);
         log::say(&format!(
             "{name} ({phase}): {}",
             describe_planning(&planning)

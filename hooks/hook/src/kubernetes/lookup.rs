@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use futures::future::BoxFuture;
 use k8s_openapi::api::core::v1 as core;
+use midships_client_kubernetes::Transport;
 use midships_client_kubernetes::objects::ConfigMap;
 use midships_client_kubernetes::place::{OF_HOOKS, input_of, is_applied};
 use midships_client_kubernetes::{Client, ContextSelection, Error, JournalAndLeaseStore};
@@ -178,15 +180,17 @@ impl UserKubernetesClient {
     }
 }
 
-impl Api for UserKubernetesClient {
-    async fn ask<T: DeserializeOwned + Send>(
-        &self,
-        object: &str,
+impl Transport<UserFacingError> for UserKubernetesClient {
+    fn send<'a>(
+        &'a self,
+        object: &'a str,
         request: http::Request<Vec<u8>>,
-    ) -> Result<T, UserFacingError> {
-        Ok(self.client.request(object, request).await?)
+    ) -> BoxFuture<'a, Result<Vec<u8>, UserFacingError>> {
+        Box::pin(async move { Ok(Transport::send(&self.client, object, request).await?) })
     }
+}
 
+impl Api for UserKubernetesClient {
     fn client(&self, namespace: &str) -> Option<Client> {
         Some(self.client.in_namespace(namespace))
     }

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use midships_engine::remedy::Remedy::Reapply;
-use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Responses};
+use midships_engine::step::{
+    Limits, Operation, OperationIdentity, PlanningOutcome, Problem, Responses,
+};
 
 use crate::objects::ObjectMetadataAccess;
 use crate::plans::{chart_update, claim_metadata, claims, protection, resize, revisions};
@@ -139,32 +141,25 @@ impl<'a> GuardOperation<'a> {
 impl Operation for GuardOperation<'_> {
     type Step = GuardStep;
 
-    fn name(&self) -> &'static str {
-        match self.stage {
-            GuardStage::Protect => "protect_members",
-            GuardStage::Install => "delete_blank_claims",
-            GuardStage::Resize => "resize_pods",
-            GuardStage::Prepare => "keep_pods",
-            GuardStage::Label => "label_claims",
-            GuardStage::Finish if self.rollout.applied.is_some() => "prepare_apply",
-            GuardStage::Finish => "delete_removed_objects",
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity {
+            name: match self.stage {
+                GuardStage::Protect => "protect_members",
+                GuardStage::Install => "delete_blank_claims",
+                GuardStage::Resize => "resize_pods",
+                GuardStage::Prepare => "keep_pods",
+                GuardStage::Label => "label_claims",
+                GuardStage::Finish if self.rollout.applied.is_some() => "prepare_apply",
+                GuardStage::Finish => "delete_removed_objects",
+            },
+            phase: if self.rollout.applied.is_some() {
+                "before"
+            } else {
+                "after"
+            },
+            fingerprint: self.run.to_owned(),
+            limits: Limits::default(),
         }
-    }
-
-    fn phase(&self) -> &'static str {
-        if self.rollout.applied.is_some() {
-            "before"
-        } else {
-            "after"
-        }
-    }
-
-    fn fingerprint(&self) -> String {
-        self.run.to_owned()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits::default()
     }
 
     fn observe(

@@ -3,7 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use midships_engine::step::{Limits, Moment, Operation, PlanningOutcome, Problem};
+use midships_engine::step::{
+    Limits, Moment, Operation, OperationIdentity, PlanningOutcome, Problem,
+};
 
 use crate::group::{GroupKind, GroupMember, ReplicationGroup, ReplicationRole};
 use crate::rebuild;
@@ -267,32 +269,25 @@ impl MemberOperation {
 impl Operation for MemberOperation {
     type Step = MemberStep;
 
-    fn name(&self) -> &'static str {
-        match self.request {
-            MemberRequest::Switchover(_) => "switch_over",
-            MemberRequest::Discard(..) | MemberRequest::DiscardAll { .. } => "discard_volume",
-            MemberRequest::Refill(_) => "refill_member",
-            MemberRequest::Stop => "stop_writes",
-            MemberRequest::Reopen => "reopen_masters",
-        }
-    }
-
-    fn phase(&self) -> &'static str {
-        if self.request == MemberRequest::Stop {
-            "before"
-        } else {
-            "after"
-        }
-    }
-
-    fn fingerprint(&self) -> String {
-        self.job.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits {
-            seconds: 30,
-            ..Limits::default()
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity {
+            name: match self.request {
+                MemberRequest::Switchover(_) => "switch_over",
+                MemberRequest::Discard(..) | MemberRequest::DiscardAll { .. } => "discard_volume",
+                MemberRequest::Refill(_) => "refill_member",
+                MemberRequest::Stop => "stop_writes",
+                MemberRequest::Reopen => "reopen_masters",
+            },
+            phase: if self.request == MemberRequest::Stop {
+                "before"
+            } else {
+                "after"
+            },
+            fingerprint: self.job.clone(),
+            limits: Limits {
+                seconds: 30,
+                ..Limits::default()
+            },
         }
     }
 

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use midships_engine::remedy::Remedy::{Rollback, Upgrade};
 use midships_engine::runner::PlanningTime;
-use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome, Problem};
+use midships_engine::step::{
+    Limits, Operation, OperationIdentity, Phase, PlanningOutcome, Problem,
+};
 
 use crate::cluster::{Observation, ObservedCluster, PendingReason};
 use crate::plans::{
@@ -166,26 +168,19 @@ impl RabbitmqOperation {
 impl Operation for RabbitmqOperation {
     type Step = RabbitmqStep;
 
-    fn name(&self) -> &'static str {
-        self.name
-    }
-
-    fn phase(&self) -> &'static str {
-        match self.run {
-            JobKind::Before => Phase::Before.as_str(),
-            JobKind::After | JobKind::Scheduled => Phase::After.as_str(),
-        }
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.fingerprint.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits {
-            seconds: self.desired.values.restart_seconds().into(),
-            rounds: ROUNDS,
-            ..Limits::default()
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity {
+            name: self.name,
+            phase: match self.run {
+                JobKind::Before => Phase::Before.as_str(),
+                JobKind::After | JobKind::Scheduled => Phase::After.as_str(),
+            },
+            fingerprint: self.desired.fingerprint.clone(),
+            limits: Limits {
+                seconds: self.desired.values.restart_seconds().into(),
+                rounds: ROUNDS,
+                ..Limits::default()
+            },
         }
     }
 

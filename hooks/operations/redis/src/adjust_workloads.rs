@@ -5,7 +5,9 @@
 
 use midships_client_kubernetes::inventory::ReleaseInventory;
 use midships_client_kubernetes::pinning::{MisplacedPodPolicy, NodePinningPolicy};
-use midships_engine::step::{Limits, Operation, PlanningOutcome, RequestFailure, Verdict};
+use midships_engine::step::{
+    Limits, Operation, OperationIdentity, PlanningOutcome, RequestFailure, Verdict,
+};
 use midships_operations_workloads::reset::StatefulSetResets;
 
 use crate::desired::DesiredRelease;
@@ -119,24 +121,17 @@ impl ChangeStatefulSetsOperation {
 impl Operation for ChangeStatefulSetsOperation {
     type Step = RedisStep;
 
-    fn name(&self) -> &'static str {
-        match self.task {
-            StatefulSetChangeKind::Pin => "pin_host_paths",
-            StatefulSetChangeKind::Recreate => "recreate_stateful_sets",
-            StatefulSetChangeKind::RemoveLeftovers => "remove_leftovers",
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity {
+            name: match self.task {
+                StatefulSetChangeKind::Pin => "pin_host_paths",
+                StatefulSetChangeKind::Recreate => "recreate_stateful_sets",
+                StatefulSetChangeKind::RemoveLeftovers => "remove_leftovers",
+            },
+            phase: self.run.phase().as_str(),
+            fingerprint: self.desired.digest.clone(),
+            limits: Limits::default(),
         }
-    }
-
-    fn phase(&self) -> &'static str {
-        self.run.phase().as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits::default()
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {

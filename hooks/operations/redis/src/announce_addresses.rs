@@ -9,8 +9,9 @@
 //! address, the change is undone without affecting clients. Before Redis 7.0, servers read these
 //! settings only at startup, so an upgrade that closes an announced port is refused.
 
-use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, RequestFailure};
-use midships_operations_workloads::operation;
+use midships_engine::step::{
+    Operation, OperationIdentity, Phase, PlanningOutcome, Problem, RequestFailure,
+};
 
 use crate::announcement::AnnouncedAddress;
 use crate::desired::{DesiredRelease, Server, Shard};
@@ -183,7 +184,10 @@ fn planned<const ROUNDS: usize>(
 
 impl Operation for AnnounceAddresses {
     type Step = RedisStep;
-    operation!(self, "announce_addresses", patient_limits(&self.desired));
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new("announce_addresses", self.phase, &self.desired.digest)
+            .within(patient_limits(&self.desired))
+    }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         let mut wanted = vec![

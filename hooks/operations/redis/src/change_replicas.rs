@@ -8,8 +8,7 @@
 //!
 //! The values may leave a shard with only its master. For adding replicas, see `create_cluster`.
 
-use midships_engine::step::{Operation, Phase, PlanningOutcome, Verdict};
-use midships_operations_workloads::operation;
+use midships_engine::step::{Operation, OperationIdentity, Phase, PlanningOutcome, Verdict};
 
 use crate::departure::{self, ScaleInServers};
 use crate::desired::{DesiredRelease, Server, Shard, Watch};
@@ -125,7 +124,9 @@ impl ChangeReplicas {
 
 impl Operation for ChangeReplicas {
     type Step = RedisStep;
-    operation!(self, "change_replicas");
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new("change_replicas", self.phase, &self.desired.digest)
+    }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         if self.phase == Phase::After {

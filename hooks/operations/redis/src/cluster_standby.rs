@@ -13,39 +13,33 @@ mod plans;
 mod promotion;
 mod saving;
 mod site;
-mod step;
+pub(crate) mod step;
 
 use midships_client_redis::InfoFields;
-use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome};
+use midships_engine::step::{Limits, Operation, OperationIdentity, Phase, PlanningOutcome};
 use midships_model::redis::replication::Role;
 use midships_model::redis_cluster::replication::ClusterReplication;
 
-pub use self::command::SiteCommand;
 use self::plans::{SiteOperation, SiteOperationKind};
 use self::site::ClusterSite;
 pub use self::site::configuration;
-pub use self::step::{RoleChangeStep, SiteStep};
 use crate::desired::{DesiredRelease, TopologyKind};
 use crate::formats::ProductMinorVersion;
 use crate::query::{Observation, Query};
 use crate::release;
 use crate::steps::RedisStep;
 
-type Operations = Vec<Box<dyn Operation<Step = SiteStep>>>;
+type Operations = Vec<Box<dyn Operation<Step = RedisStep>>>;
 
 /// Returns the operations that the pre-upgrade or post-upgrade Job runs for any Redis release,
 /// including cross-site role changes.
 #[must_use]
-pub fn operations(
-    desired: &DesiredRelease,
-    replication: &ClusterReplication,
-    phase: Phase,
-) -> Operations {
+pub fn operations(desired: &DesiredRelease, phase: Phase) -> Operations {
     let usual = release::operations(desired, phase);
     if desired.kind != TopologyKind::Cluster {
-        return wrap(usual, |_| None);
+        return usual;
     }
-    let site = ClusterSite::of(desired, replication);
+    let site = ClusterSite::of(desired, &desired.site);
     // Until their promotion, the servers are not cluster nodes, so run only the operations that
     // also work on a standby.
     let mut as_standby = desired.clone();
@@ -57,7 +51,14 @@ pub fn operations(
     let is_gated = |name: &str| {
         phase == Phase::Before && site.role == Role::Primary && !neutral.contains(&name)
     };
-    let mut all = wrap(usual, |name| is_gated(name).then(|| site.clone()));
+    let gated = |operation: Box<dyn Operation<Step = RedisStep>>| {
+        if is_gated(operation.name()) {
+            let site = site.clone();
+            return Box::new(GatedOperation { operation, site }) as _;
+        }
+        operation
+    };
+    let mut all: Operations = usual.into_iter().map(gated).collect();
     let (early, late): (&[SiteOperationKind], &[SiteOperationKind]) = match (site.role, phase) {
         (Role::None, _) => (&[SiteOperationKind::RefuseStandby], &[]),
         (Role::Primary, Phase::Before) => {
@@ -73,7 +74,7 @@ pub fn operations(
             &[SiteOperationKind::Demote, SiteOperationKind::Follow],
         ),
     };
-    let bind = |plan: &SiteOperationKind| -> Box<dyn Operation<Step = SiteStep>> {
+    let bind = |plan: &SiteOperationKind| -> Box<dyn Operation<Step = RedisStep>> {
         Box::new(SiteOperation {
             plan: *plan,
             desired: desired.clone(),
@@ -92,12 +93,6 @@ pub fn operations(
     all
 }
 
-/// Returns the operations of a scheduled self-healing run. They never promote or demote a site.
-#[must_use]
-pub fn repairs(desired: &DesiredRelease) -> Operations {
-    wrap(release::repairs(desired), |_| None)
-}
-
 /// Why a running server cannot load the files of a product and version, if it cannot.
 #[must_use]
 pub fn incompatibility(server: &InfoFields, product: &str, version: &str) -> Option<String> {
@@ -109,76 +104,33 @@ pub fn incompatibility(server: &InfoFields, product: &str, version: &str) -> Opt
         .then(|| format!("the primary runs {writer}, whose files {reader} cannot load"))
 }
 
-fn wrap(
-    usual: Vec<Box<dyn Operation<Step = RedisStep>>>,
-    gate: impl Fn(&str) -> Option<ClusterSite>,
-) -> Operations {
-    let wrap =
-        |operation: Box<dyn Operation<Step = RedisStep>>| -> Box<dyn Operation<Step = SiteStep>> {
-            Box::new(GatedOperation {
-                gate: gate(operation.name()),
-                operation,
-            })
-        };
-    usual.into_iter().map(wrap).collect()
-}
-
-/// Wraps an operation that is not specific to promotion or demotion, and skips it while the site in
-/// `gate` is being promoted.
+/// Wraps an operation that is not specific to promotion or demotion, and skips it while the site is being promoted.
 struct GatedOperation {
     operation: Box<dyn Operation<Step = RedisStep>>,
-    gate: Option<ClusterSite>,
-}
-
-impl GatedOperation {
-    fn is_skipped(&self, seen: &Observation) -> bool {
-        self.gate
-            .as_ref()
-            .is_some_and(|site| site.is_being_promoted(seen))
-    }
+    site: ClusterSite,
 }
 
 impl Operation for GatedOperation {
-    type Step = SiteStep;
+    type Step = RedisStep;
 
-    fn name(&self) -> &'static str {
-        self.operation.name()
-    }
-
-    fn phase(&self) -> &'static str {
-        self.operation.phase()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.operation.fingerprint()
-    }
-
-    fn limits(&self) -> Limits {
-        self.operation.limits()
+    fn identity(&self) -> OperationIdentity {
+        self.operation.identity()
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
-        let mut queries = seen.unasked(self.gate.iter().flat_map(ClusterSite::first_queries));
-        if !self.is_skipped(seen) {
+        let mut queries = seen.unasked(self.site.first_queries());
+        if !self.site.is_being_promoted(seen) {
             queries.extend(self.operation.observe(seen));
         }
         queries
     }
 
-    fn plan(&self, seen: &Observation) -> PlanningOutcome<SiteStep> {
-        if self.is_skipped(seen) {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
+        if self.site.is_being_promoted(seen) {
             return PlanningOutcome::Nothing {
                 why: "the standby is being promoted".to_owned(),
             };
         }
-        match self.operation.plan(seen) {
-            PlanningOutcome::Steps(steps) => {
-                PlanningOutcome::Steps(steps.into_iter().map(SiteStep::Usual).collect())
-            }
-            PlanningOutcome::Nothing { why } => PlanningOutcome::Nothing { why },
-            PlanningOutcome::Absent { why } => PlanningOutcome::Absent { why },
-            PlanningOutcome::Wait { why, otherwise } => PlanningOutcome::Wait { why, otherwise },
-            PlanningOutcome::Refused(problem) => PlanningOutcome::Refused(problem),
-        }
+        self.operation.plan(seen)
     }
 }

@@ -11,9 +11,10 @@
 use std::collections::BTreeMap;
 
 use midships_client_redis::InfoFields;
-use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, RequestFailure};
+use midships_engine::step::{
+    Operation, OperationIdentity, Phase, PlanningOutcome, Problem, RequestFailure,
+};
 use midships_model::redis::version::Version;
-use midships_operations_workloads::operation;
 
 use crate::desired::{DesiredRelease, Server};
 use crate::formats::ProductMinorVersion;
@@ -182,7 +183,10 @@ fn runs_release_line(program: &InfoFields, version: Version) -> bool {
 
 impl Operation for ConfigureServers {
     type Step = RedisStep;
-    operation!(self, "configure_servers", patient_limits(&self.desired));
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new("configure_servers", self.phase, &self.desired.digest)
+            .within(patient_limits(&self.desired))
+    }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         let view = ObservationReader::new(seen);

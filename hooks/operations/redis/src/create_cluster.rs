@@ -6,8 +6,7 @@
 
 use midships_client_redis::{Request, Slots};
 use midships_engine::remedy::Remedy::{Rollback, Upgrade};
-use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem};
-use midships_operations_workloads::operation;
+use midships_engine::step::{Operation, OperationIdentity, Phase, PlanningOutcome, Problem};
 
 use crate::desired::DesiredRelease;
 use crate::layout;
@@ -79,7 +78,10 @@ fn unowned(landscape: &ClusterTopology<'_>) -> Vec<ShardSlots> {
 
 impl Operation for CreateCluster {
     type Step = RedisStep;
-    operation!(self, "create_cluster", patient_limits(&self.desired));
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new("create_cluster", self.phase, &self.desired.digest)
+            .within(patient_limits(&self.desired))
+    }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         if self.phase == Phase::Before {

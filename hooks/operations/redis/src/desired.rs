@@ -17,6 +17,7 @@ use midships_model::redis_cluster::shards::MOST_REPLICAS;
 use midships_model::redis_sentinel::{SENTINEL_PORT, SENTINEL_TLS_PORT};
 use midships_model::{redis, redis_cluster, redis_sentinel};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use crate::announcement::AnnouncedAddress;
 use crate::requirements::ServerRequirements;
@@ -28,7 +29,7 @@ pub(crate) const SHARD_LABEL: &str = "midships/shard";
 const LONGEST_PATIENCE: u64 = 900;
 
 /// The replication topology of a release.
-#[derive(Clone, Debug, Eq, PartialEq)]
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub enum TopologyKind {
     /// A Redis Cluster, whose nodes elect the masters of their shards.
     Cluster,
@@ -62,7 +63,7 @@ pub struct Watch {
 }
 
 /// The kind of external access to the servers of a cluster.
-#[derive(Clone, Debug, Eq, PartialEq)]
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub enum ExternalAccess {
     /// External access is disabled.
     Closed,
@@ -151,7 +152,7 @@ impl DesiredRelease {
             return self;
         }
         self.requirements.replication = replication.common();
-        self.digest = hash(&format!("{} {replication:?}", self.digest));
+        self.digest = hash(&json!((&self.digest, replication)).to_string());
         if self.is_standby() {
             self.settings
                 .insert("save".to_owned(), SAVE_POINTS.to_owned());
@@ -278,28 +279,25 @@ impl DesiredRelease {
 
     /// Computes the digest from the other fields and the pod templates.
     fn digested(mut self, templates: &BTreeMap<String, String>) -> Self {
-        let asked = format!(
-            "{:?} {:?} {:?} {:?} {:?} {:?}",
-            self.kind,
-            self.shards,
-            templates,
-            self.settings,
-            (self.volume_mebibytes, self.sentinel_mebibytes),
-            self.outside
+        let wanted = &self.requirements;
+        let sizes = (self.volume_mebibytes, self.sentinel_mebibytes);
+        let source_writes = wanted.takeover.as_ref().map(|it| it.source_writes);
+        // With `discardLostSlots`, a stored plan that is stuck at a lost shard is replaced instead of resumed.
+        let sites = (
+            &wanted.replication,
+            source_writes,
+            wanted.discards_lost_slots,
         );
-        self.digest = hash(&asked);
-        let replication = &self.requirements.replication;
-        if replication.role != Role::None {
-            self.digest = hash(&format!("{} {replication:?}", self.digest));
-        }
-        if let Some(takeover) = &self.requirements.takeover {
-            self.digest = hash(&format!("{} {:?}", self.digest, takeover.source_writes));
-        }
-        if self.requirements.discards_lost_slots {
-            // Change the hash when `discardLostSlots` is set, so that a stored plan that is stuck
-            // at a lost shard is replaced instead of resumed.
-            self.digest = hash(&self.digest);
-        }
+        let asked = json!((
+            self.kind,
+            &self.shards,
+            templates,
+            &self.settings,
+            sizes,
+            &self.outside,
+            sites
+        ));
+        self.digest = hash(&asked.to_string());
         self
     }
 

@@ -2,8 +2,7 @@
 
 use midships_client_kubernetes::StatefulSet;
 use midships_client_kubernetes::growth::{DesiredClaimSize, ResizedStatefulSet};
-use midships_engine::step::{Operation, Phase, PlanningOutcome};
-use midships_operations_workloads::operation;
+use midships_engine::step::{Operation, OperationIdentity, Phase, PlanningOutcome};
 use midships_operations_workloads::volumes::{ExpansionPlanner, UNCHANGED, has_bound_claim};
 
 use crate::desired::DesiredRelease;
@@ -59,7 +58,9 @@ impl ExpansionPlanner for GrowVolumes {
 
 impl Operation for GrowVolumes {
     type Step = RedisStep;
-    operation!(self, "grow_volumes");
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new("grow_volumes", self.phase, &self.desired.digest)
+    }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         if self.phase == Phase::After {

@@ -7,7 +7,9 @@
 use std::collections::BTreeMap;
 
 use midships_client_redis::{NodeId, Slot, Slots};
-use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome, Problem, RequestFailure};
+use midships_engine::step::{
+    Limits, Operation, OperationIdentity, Phase, PlanningOutcome, Problem, RequestFailure,
+};
 
 use crate::departure::{self, ScaleInServers};
 use crate::desired::{DesiredRelease, SHARD_LABEL, Shard};
@@ -295,23 +297,15 @@ fn placed(before: &[(ShardSlots, NodeId)], staying: &[Shard]) -> Vec<ShardSlots>
 impl Operation for MigrateSlotsOperation {
     type Step = RedisStep;
 
-    fn name(&self) -> &'static str {
-        match self.placing {
-            MigrationPurpose::DrainShards => "drain_shards",
-            MigrationPurpose::RebalanceSlots => "rebalance_slots",
-        }
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits::default()
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new(
+            match self.placing {
+                MigrationPurpose::DrainShards => "drain_shards",
+                MigrationPurpose::RebalanceSlots => "rebalance_slots",
+            },
+            self.phase,
+            &self.desired.digest,
+        )
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {

@@ -1,7 +1,7 @@
 //! Builds an `Operation` from an `observe` and a `plan` function, so that simple operations need
 //! not each implement the phase, fingerprint and limits.
 
-use midships_engine::step::{Limits, Operation, PlanningOutcome};
+use midships_engine::step::{Limits, Operation, OperationIdentity, PlanningOutcome};
 
 use crate::desired::DesiredRelease;
 use crate::query::Observation;
@@ -40,23 +40,18 @@ struct PlannerOperation(Planner, PlanInput);
 impl Operation for PlannerOperation {
     type Step = RedisStep;
 
-    fn name(&self) -> &'static str {
-        self.0.name
-    }
-
-    fn phase(&self) -> &'static str {
-        self.1.run.phase().as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.1.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        if self.0.waits_for_servers {
-            return patient_limits(&self.1.desired);
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity {
+            name: self.0.name,
+            phase: self.1.run.phase().as_str(),
+            fingerprint: self.1.desired.digest.clone(),
+            limits: {
+                if self.0.waits_for_servers {
+                    return patient_limits(&self.1.desired);
+                }
+                Limits::default()
+            },
         }
-        Limits::default()
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {

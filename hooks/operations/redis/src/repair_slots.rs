@@ -7,8 +7,7 @@
 //! is overwritten, and the conflict is reported to the user.
 
 use midships_client_redis::Slots;
-use midships_engine::step::{Operation, Phase, PlanningOutcome, Verdict};
-use midships_operations_workloads::operation;
+use midships_engine::step::{Operation, OperationIdentity, Phase, PlanningOutcome, Verdict};
 
 use crate::departure::{self, ScaleInServers};
 use crate::desired::{DesiredRelease, Shard};
@@ -90,7 +89,9 @@ impl RepairSlots {
 
 impl Operation for RepairSlots {
     type Step = RedisStep;
-    operation!(self, "repair_slots");
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new("repair_slots", self.phase, &self.desired.digest)
+    }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         let view = ObservationReader::new(seen);

@@ -5,8 +5,7 @@
 //! replica itself. Clients pause during the switchover, and no acknowledged write is lost. Roles
 //! are read again at every observation.
 
-use midships_engine::step::{Operation, Phase, PlanningOutcome, RequestFailure};
-use midships_operations_workloads::operation;
+use midships_engine::step::{Operation, OperationIdentity, Phase, PlanningOutcome, RequestFailure};
 
 use crate::desired::DesiredRelease;
 use crate::query::Observation;
@@ -61,7 +60,10 @@ impl RestartNodes {
 
 impl Operation for RestartNodes {
     type Step = RedisStep;
-    operation!(self, "restart_nodes", patient_limits(&self.desired));
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new("restart_nodes", self.phase, &self.desired.digest)
+            .within(patient_limits(&self.desired))
+    }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         if self.phase == Phase::Before {

@@ -6,8 +6,7 @@
 //! switches over before it stops. A standalone server is down while it restarts.
 
 use midships_client_kubernetes::{Pod, StatefulSet};
-use midships_engine::step::{Operation, Phase, PlanningOutcome, RequestFailure};
-use midships_operations_workloads::operation;
+use midships_engine::step::{Operation, OperationIdentity, Phase, PlanningOutcome, RequestFailure};
 
 use crate::desired::{DesiredRelease, Server};
 use crate::query::Observation;
@@ -135,7 +134,10 @@ fn turn(server: &Server, view: ObservationReader<'_>) -> RestartOrder {
 
 impl Operation for RestartServers {
     type Step = RedisStep;
-    operation!(self, "restart_servers", patient_limits(&self.desired));
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new("restart_servers", self.phase, &self.desired.digest)
+            .within(patient_limits(&self.desired))
+    }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         if self.phase == Phase::Before {

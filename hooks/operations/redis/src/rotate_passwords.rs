@@ -10,8 +10,9 @@
 
 use midships_client_redis::PasswordHolder;
 use midships_client_redis::connection::is_about_credentials;
-use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, RequestFailure, Verdict};
-use midships_operations_workloads::operation;
+use midships_engine::step::{
+    Operation, OperationIdentity, Phase, PlanningOutcome, Problem, RequestFailure, Verdict,
+};
 
 use crate::check_access::rejected_password;
 use crate::desired::{DesiredRelease, ProvidedPasswords, Server, TopologyKind};
@@ -144,7 +145,9 @@ impl RotatePasswords {
 
 impl Operation for RotatePasswords {
     type Step = RedisStep;
-    operation!(self, "rotate_passwords");
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new("rotate_passwords", self.phase, &self.desired.digest)
+    }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         if !self.is_wanted() {

@@ -36,6 +36,7 @@ use self::passwords::RotationTargets;
 use self::restart::Renewal;
 use self::workloads::StatefulSetChange;
 use crate::announcement::AnnouncedAddress;
+use crate::cluster_standby::step::RoleChangeStep;
 use crate::desired::{ProvidedPasswords, Server, Shard, Watch};
 use crate::flushing::FsyncPolicies;
 pub use crate::query::Observation;
@@ -249,6 +250,19 @@ steps! {
             /// The standby release and the external master that it replaces.
             takeover: TakeoverMigration,
         } as "standby_promoted" => &takeover::PromoteStandbyStep(takeover),
+        /// A step of the promotion or demotion of a Redis Cluster site. It has its own `condition`.
+        #[serde(untagged)]
+        SiteChanged {
+            /// The site and its goal.
+            #[serde(flatten)]
+            step: RoleChangeStep,
+        } as step.name() => step,
+    }
+}
+
+impl From<RoleChangeStep> for RedisStep {
+    fn from(step: RoleChangeStep) -> Self {
+        Self::SiteChanged { step }
     }
 }
 

@@ -4,6 +4,7 @@ use midships_client_kubernetes::growth::{ClaimExpansionRequest, OrphanPermit};
 use midships_client_kubernetes::inventory::WorkloadChange;
 use midships_client_redis as redis;
 use midships_client_redis::migration::SlotMigrationTask;
+use midships_client_redis::site_role::RoleChangeCommand;
 
 use crate::guard::EvictionPermit;
 pub use crate::query::{Answer, Query};
@@ -28,6 +29,23 @@ pub enum Command {
     Change(Box<WorkloadChange>),
     /// Migrate slots key by key, running the tasks concurrently for a short, bounded time.
     Move(Vec<SlotMigrationTask>),
+    /// Sends a promotion or demotion command to a server, unless the server has restarted since it
+    /// was observed.
+    Order {
+        /// The server's address, as `host:port`.
+        address: String,
+        /// The `run_id` that the server reported, which changes with every restart.
+        run_id: String,
+        /// The role change or related action to carry out.
+        order: RoleChangeCommand,
+    },
+    /// Edits the ConfigMap that stores the progress of the site's promotion or demotion.
+    Record {
+        /// The release's full name.
+        cluster: String,
+        /// The keys to set or to remove.
+        entries: Vec<(String, Option<String>)>,
+    },
 }
 
 impl Command {

@@ -26,10 +26,11 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_rocketmq::{RegisteredBroker, Request, TopicConfiguration};
-use midships_engine::step::{Operation, PlanningOutcome, Problem, RequestFailure, Responses};
+use midships_engine::step::{
+    Operation, OperationIdentity, PlanningOutcome, Problem, RequestFailure, Responses,
+};
 use midships_model::fields::StorageMode;
 use midships_model::rocketmq::{OrderedTopicPolicy, RetainedPvcPolicy};
-use midships_operations_workloads::operation;
 
 use crate::desired::{Broker, DesiredRelease, Phase};
 use crate::health::{self, ReleaseHealth};
@@ -468,11 +469,10 @@ fn state(
 
 impl Operation for AddBrokers {
     type Step = RocketmqStep;
-    operation!(
-        self,
-        "add_brokers",
-        survey::limits(&self.desired, self.phase)
-    );
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new("add_brokers", self.phase, &self.desired.digest)
+            .within(survey::limits(&self.desired, self.phase))
+    }
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let view = ObservationReader::new(seen);

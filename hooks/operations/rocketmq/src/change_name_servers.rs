@@ -19,7 +19,9 @@ use midships_client_kubernetes::{self as kubernetes, DataVolume};
 use midships_client_rocketmq::Request;
 use midships_engine::journal::hexadecimal;
 use midships_engine::remedy::Remedy::Upgrade;
-use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Responses};
+use midships_engine::step::{
+    Limits, Operation, OperationIdentity, PlanningOutcome, Problem, Responses,
+};
 use midships_model::fields::StorageMode;
 use sha2::{Digest, Sha256};
 
@@ -62,59 +64,56 @@ impl ChangeNameServers {
 impl Operation for ChangeNameServers {
     type Step = RocketmqStep;
 
-    fn name(&self) -> &'static str {
-        "change_name_servers"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        let mut hash = Sha256::new();
-        let mut add = |text: &str| {
-            hash.update(text.as_bytes());
-            hash.update([0]);
-        };
-        add(&self.desired.full_name);
-        self.desired
-            .name_servers
-            .iter()
-            .for_each(|server| add(server));
-        add("key-values");
-        self.desired
-            .key_value_namespaces
-            .iter()
-            .for_each(|namespace| add(namespace));
-        // A plan created when restarts were allowed must not be resumed once they are forbidden.
-        add(if self.desired.allow_restart {
-            "restarts"
-        } else {
-            "no restarts"
-        });
-        // A plan that waits for a pod on a broken template must not be resumed when the template is corrected.
-        add(self.desired.broker_template.as_deref().unwrap_or_default());
-        add(self
-            .desired
-            .name_server_template
-            .as_deref()
-            .unwrap_or_default());
-        add("brokers");
-        for broker in &self.desired.brokers {
-            add(&broker.address);
-            add(&broker.name);
-        }
-        hexadecimal(&hash.finalize())
-    }
-
-    fn limits(&self) -> Limits {
-        let seconds = match self.phase {
-            Phase::Before => EXPIRY_SECONDS,
-            Phase::After => self.desired.patience_seconds,
-        };
-        Limits {
-            seconds,
-            ..Limits::default()
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity {
+            name: "change_name_servers",
+            phase: self.phase.as_str(),
+            fingerprint: {
+                let mut hash = Sha256::new();
+                let mut add = |text: &str| {
+                    hash.update(text.as_bytes());
+                    hash.update([0]);
+                };
+                add(&self.desired.full_name);
+                self.desired
+                    .name_servers
+                    .iter()
+                    .for_each(|server| add(server));
+                add("key-values");
+                self.desired
+                    .key_value_namespaces
+                    .iter()
+                    .for_each(|namespace| add(namespace));
+                // A plan created when restarts were allowed must not be resumed once they are forbidden.
+                add(if self.desired.allow_restart {
+                    "restarts"
+                } else {
+                    "no restarts"
+                });
+                // A plan that waits for a pod on a broken template must not be resumed when the template is corrected.
+                add(self.desired.broker_template.as_deref().unwrap_or_default());
+                add(self
+                    .desired
+                    .name_server_template
+                    .as_deref()
+                    .unwrap_or_default());
+                add("brokers");
+                for broker in &self.desired.brokers {
+                    add(&broker.address);
+                    add(&broker.name);
+                }
+                hexadecimal(&hash.finalize())
+            },
+            limits: {
+                let seconds = match self.phase {
+                    Phase::Before => EXPIRY_SECONDS,
+                    Phase::After => self.desired.patience_seconds,
+                };
+                Limits {
+                    seconds,
+                    ..Limits::default()
+                }
+            },
         }
     }
 

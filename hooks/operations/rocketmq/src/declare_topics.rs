@@ -4,9 +4,10 @@
 mod tests;
 
 use midships_client_rocketmq::{Request, TopicConfiguration, system};
-use midships_engine::step::{Operation, PlanningOutcome, Problem, RequestFailure, Responses};
+use midships_engine::step::{
+    Operation, OperationIdentity, PlanningOutcome, Problem, RequestFailure, Responses,
+};
 use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopicPolicy};
-use midships_operations_workloads::operation;
 
 use crate::desired::{DesiredRelease, Phase};
 use crate::scene::PlanContext;
@@ -180,11 +181,10 @@ fn topic_state(wanted: &TopicConfiguration, found: Option<&TopicConfiguration>) 
 
 impl Operation for DeclareTopics {
     type Step = RocketmqStep;
-    operation!(
-        self,
-        "declare_topics",
-        survey::limits(&self.desired, self.phase)
-    );
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new("declare_topics", self.phase, &self.desired.digest)
+            .within(survey::limits(&self.desired, self.phase))
+    }
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let mut queries = self

@@ -3,7 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Responses};
+use midships_engine::step::{
+    Limits, Operation, OperationIdentity, PlanningOutcome, Problem, Responses,
+};
 
 use crate::desired::{Broker, DesiredRelease, Phase, without_one_master};
 use crate::steps::RocketmqStep;
@@ -69,24 +71,17 @@ impl<O: Operation<Step = RocketmqStep>> ElectedMastersOperation<O> {
 impl<O: Operation<Step = RocketmqStep>> Operation for ElectedMastersOperation<O> {
     type Step = RocketmqStep;
 
-    fn name(&self) -> &'static str {
-        self.unseen.name()
-    }
-
-    fn phase(&self) -> &'static str {
-        self.unseen.phase()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.unseen.fingerprint()
-    }
-
-    fn limits(&self) -> Limits {
-        let usual = self.unseen.limits();
-        Limits {
-            // One extra round finds the brokers, and another their roles.
-            rounds: usual.rounds + 2,
-            ..usual
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity {
+            limits: {
+                let usual = self.unseen.limits();
+                Limits {
+                    // One extra round finds the brokers, and another their roles.
+                    rounds: usual.rounds + 2,
+                    ..usual
+                }
+            },
+            ..self.unseen.identity()
         }
     }
 

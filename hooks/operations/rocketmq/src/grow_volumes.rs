@@ -2,8 +2,7 @@
 
 use midships_client_kubernetes::StatefulSet;
 use midships_client_kubernetes::growth::{DesiredClaimSize, ResizedStatefulSet};
-use midships_engine::step::{Operation, PlanningOutcome, Responses};
-use midships_operations_workloads::operation;
+use midships_engine::step::{Operation, OperationIdentity, PlanningOutcome, Responses};
 use midships_operations_workloads::volumes::{ExpansionPlanner, UNCHANGED};
 
 use crate::desired::{DesiredRelease, Phase};
@@ -63,7 +62,9 @@ impl ExpansionPlanner for GrowVolumes {
 
 impl Operation for GrowVolumes {
     type Step = RocketmqStep;
-    operation!(self, "grow_volumes");
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new("grow_volumes", self.phase, &self.desired.digest)
+    }
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let view = ObservationReader::new(seen);

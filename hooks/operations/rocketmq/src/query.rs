@@ -13,6 +13,15 @@ pub enum Query {
     Inventory(String),
     /// The users of the broker at this address.
     Accounts(String),
+    /// The offset of a queue's next message, even if the broker does not have the topic.
+    QueueEnd {
+        /// The broker's address, `host:port`.
+        address: String,
+        /// The topic.
+        topic: String,
+        /// The queue's ID.
+        queue: u32,
+    },
     /// A query to a broker, a name server or a controller.
     Rocketmq {
         /// Its address, `host:port`.
@@ -29,6 +38,8 @@ pub enum Answer {
     Kubernetes(kubernetes::Answer),
     /// The inventory of a release.
     Inventory(ReleaseInventory),
+    /// The offset of a queue's next message.
+    QueueEnd(u64),
     /// The users of a broker.
     Accounts(crate::accounts::AccountTable),
     /// A response from a broker, a name server or a controller.
@@ -42,39 +53,6 @@ impl Query {
         Self::Rocketmq {
             address: address.to_owned(),
             request,
-        }
-    }
-
-    /// Asks for the offset of a queue's next message, even if the broker does not have the topic.
-    ///
-    /// The released enums cannot gain a variant, so this is encoded as a consumer offset query with
-    /// an empty group name.
-    pub(crate) fn queue_end(address: &str, topic: &str, queue: u32) -> Self {
-        let (group, topic) = (String::new(), topic.to_owned());
-        Self::rocketmq(
-            address,
-            rocketmq::Request::ConsumerOffset {
-                group,
-                topic,
-                queue,
-            },
-        )
-    }
-
-    /// The topic and the queue, if this asks for the offset of that queue's next message. The response is a `Reply::Offset`.
-    #[must_use]
-    pub fn as_queue_end(&self) -> Option<(&str, u32)> {
-        match self {
-            Self::Rocketmq {
-                request:
-                    rocketmq::Request::ConsumerOffset {
-                        group,
-                        topic,
-                        queue,
-                    },
-                ..
-            } if group.is_empty() => Some((topic, *queue)),
-            _ => None,
         }
     }
 

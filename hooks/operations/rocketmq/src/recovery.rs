@@ -8,7 +8,7 @@ pub(crate) mod lost_volumes;
 mod read_only;
 pub(crate) mod stateful_sets;
 
-use midships_engine::step::{Limits, Operation, PlanningOutcome, Responses};
+use midships_engine::step::{Limits, Operation, OperationIdentity, PlanningOutcome, Responses};
 
 use crate::desired::{DesiredRelease, Phase};
 use crate::steps::{RocketmqStep, order_serving};
@@ -63,35 +63,30 @@ impl RecoveryOperation {
 impl Operation for RecoveryOperation {
     type Step = RocketmqStep;
 
-    fn name(&self) -> &'static str {
-        match self.task {
-            RecoveryTask::PinKnownPods | RecoveryTask::PinAllPods => "pin_pods",
-            RecoveryTask::ResetStatefulSets => "reset_stateful_sets",
-            RecoveryTask::DeleteLeftovers => "delete_leftovers",
-            RecoveryTask::RestoreKeyValues => "restore_key_values",
-            RecoveryTask::ReopenBrokers => "reopen_brokers",
-            RecoveryTask::CheckLostVolumes => "check_lost_volumes",
-            RecoveryTask::CheckBrokerNames => "check_broker_names",
-            RecoveryTask::ServeOrder => "serve_order",
-        }
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        let usual = survey::limits(&self.desired, self.phase);
-        Limits {
-            // Allow extra query rounds, because `DeleteLeftovers` reads a removed replica's commit
-            // log end first and its master's afterwards.
-            rounds: usual.rounds + 2,
-            ..usual
-        }
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new(
+            match self.task {
+                RecoveryTask::PinKnownPods | RecoveryTask::PinAllPods => "pin_pods",
+                RecoveryTask::ResetStatefulSets => "reset_stateful_sets",
+                RecoveryTask::DeleteLeftovers => "delete_leftovers",
+                RecoveryTask::RestoreKeyValues => "restore_key_values",
+                RecoveryTask::ReopenBrokers => "reopen_brokers",
+                RecoveryTask::CheckLostVolumes => "check_lost_volumes",
+                RecoveryTask::CheckBrokerNames => "check_broker_names",
+                RecoveryTask::ServeOrder => "serve_order",
+            },
+            self.phase,
+            &self.desired.digest,
+        )
+        .within({
+            let usual = survey::limits(&self.desired, self.phase);
+            Limits {
+                // Allow extra query rounds, because `DeleteLeftovers` reads a removed replica's commit
+                // log end first and its master's afterwards.
+                rounds: usual.rounds + 2,
+                ..usual
+            }
+        })
     }
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {

@@ -23,7 +23,7 @@ use midships_client_kubernetes::StatefulSet;
 use midships_client_rocketmq::Request;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{
-    Limits, Operation, PlanningOutcome, Problem, RequestFailure, Responses,
+    Limits, Operation, OperationIdentity, PlanningOutcome, Problem, RequestFailure, Responses,
 };
 use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopicPolicy};
 
@@ -690,23 +690,11 @@ fn check_drainable(
 impl Operation for RemoveBrokers {
     type Step = RocketmqStep;
 
-    fn name(&self) -> &'static str {
-        "remove_brokers"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits {
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new("remove_brokers", self.phase, &self.desired.digest).within(Limits {
             rounds: 8,
             ..survey::limits(&self.desired, self.phase)
-        }
+        })
     }
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {

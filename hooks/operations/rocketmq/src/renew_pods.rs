@@ -7,8 +7,7 @@
 use std::collections::BTreeSet;
 
 use midships_client_kubernetes::DataVolume;
-use midships_engine::step::{Operation, PlanningOutcome, Responses};
-use midships_operations_workloads::operation;
+use midships_engine::step::{Operation, OperationIdentity, PlanningOutcome, Responses};
 use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
 use crate::desired::{DesiredRelease, Phase};
@@ -68,7 +67,9 @@ impl RecreatePodsOperation {
 
 impl Operation for RecreatePodsOperation {
     type Step = RocketmqStep;
-    operation!(self, "renew_pods");
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new("renew_pods", self.phase, &self.desired.digest)
+    }
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let view = ObservationReader::new(seen);

@@ -10,8 +10,7 @@ use std::collections::BTreeMap;
 use midships_client_kubernetes::{DataVolume, StatefulSet};
 use midships_client_rocketmq::Request;
 use midships_engine::remedy::Remedy::Upgrade;
-use midships_engine::step::{Operation, PlanningOutcome, Problem, Responses};
-use midships_operations_workloads::operation;
+use midships_engine::step::{Operation, OperationIdentity, PlanningOutcome, Problem, Responses};
 use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
 use crate::desired::{Broker, DesiredRelease, Phase};
@@ -282,11 +281,10 @@ impl RestartBrokers {
 
 impl Operation for RestartBrokers {
     type Step = RocketmqStep;
-    operation!(
-        self,
-        "restart_brokers",
-        survey::limits(&self.desired, self.phase)
-    );
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new("restart_brokers", self.phase, &self.desired.digest)
+            .within(survey::limits(&self.desired, self.phase))
+    }
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let view = ObservationReader::new(seen);

@@ -3,8 +3,9 @@
 //! Invariant: while a name server is down, every other one lists all the brokers that it listed.
 
 use midships_client_kubernetes::{self as kubernetes, DataVolume};
-use midships_engine::step::{Operation, PlanningOutcome, Problem, RequestFailure, Responses};
-use midships_operations_workloads::operation;
+use midships_engine::step::{
+    Operation, OperationIdentity, PlanningOutcome, Problem, RequestFailure, Responses,
+};
 use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
 use crate::desired::{DesiredRelease, Phase};
@@ -186,7 +187,9 @@ impl RestartNameServers {
 
 impl Operation for RestartNameServers {
     type Step = RocketmqStep;
-    operation!(self, "restart_name_servers");
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new("restart_name_servers", self.phase, &self.desired.digest)
+    }
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let view = ObservationReader::new(seen);

@@ -19,7 +19,7 @@ where
 {
     let now = cluster.now();
     let mut seen: Responses<Query, Answer> = Responses::new(now, Memory::new());
-    for _ in 0..operation.limits().rounds {
+    for _ in 0..operation.identity().limits.rounds {
         let queries = operation.observe(&seen);
         if queries.is_empty() {
             return operation.plan(&seen);
@@ -31,7 +31,7 @@ where
     }
     panic!(
         "the survey took more than {} rounds",
-        operation.limits().rounds
+        operation.identity().limits.rounds
     );
 }
 

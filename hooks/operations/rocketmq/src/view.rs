@@ -222,6 +222,14 @@ impl<'a> ObservationReader<'a> {
         of_kind(reply).ok_or_else(|| another_kind(&Query::rocketmq(address, request)))
     }
 
+    /// The response to a [`Query::QueueEnd`].
+    pub(crate) fn queue_end(self, query: &Query) -> Result<u64, RequestFailure> {
+        match self.answer(query)? {
+            Answer::QueueEnd(end) => Ok(*end),
+            _ => Err(another_kind(query)),
+        }
+    }
+
     /// The response to a query for one offset.
     pub(crate) fn offset(self, query: &Query) -> Result<Option<u64>, RequestFailure> {
         match self.answer(query)? {

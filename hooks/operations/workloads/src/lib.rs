@@ -12,7 +12,6 @@
 
 pub mod discard;
 mod dispatch;
-mod operation;
 pub mod reset;
 pub mod restart;
 pub mod verdict;

@@ -37,6 +37,9 @@ pub struct Problem {
     pub object: String,
     /// The failure, worded to follow the object's name, such as `is down`.
     pub why: String,
+    /// Its category, if `doctor` distinguishes one.
+    #[serde(skip)]
+    pub kind: Option<ProblemKind>,
 }
 
 impl Problem {
@@ -45,6 +48,16 @@ impl Problem {
         Self {
             object: object.into(),
             why: why.into(),
+            kind: None,
+        }
+    }
+
+    /// Sets the category.
+    #[must_use]
+    pub fn of_kind(self, kind: impl Into<Option<ProblemKind>>) -> Self {
+        Self {
+            kind: kind.into(),
+            ..self
         }
     }
 }

@@ -94,6 +94,7 @@ impl Queue {
                 .iter()
                 .filter(|member| !self.online.contains(member)),
         );
+        let mut kind = None;
         let why = match self.state.as_str() {
             state @ ("down" | "crashed" | "stopped" | "minority") => {
                 format!("is unavailable (state `{state}`)")
@@ -102,16 +103,22 @@ impl Queue {
             _ if self.online.len() * 2 <= self.members.len() => {
                 format!("has no quorum; offline replicas: {offline}")
             }
-            _ => format!("{}: {offline}", ProblemKind::OfflineReplicas),
+            _ => {
+                kind = Some(ProblemKind::OfflineReplicas);
+                format!("has offline replicas: {offline}")
+            }
         };
-        Some(Problem::new(
-            format!(
-                "queue {} in vhost {}",
-                self.name.escape_debug(),
-                self.vhost.escape_debug()
-            ),
-            why,
-        ))
+        Some(
+            Problem::new(
+                format!(
+                    "queue {} in vhost {}",
+                    self.name.escape_debug(),
+                    self.vhost.escape_debug()
+                ),
+                why,
+            )
+            .of_kind(kind),
+        )
     }
 
     fn row(&self) -> [String; 9] {

@@ -80,10 +80,13 @@ impl NodeResponses {
                 }
                 Ok(_) => "does not list itself as a cluster member".to_owned(),
                 Err(error) if error.status() == Some(401) => {
-                    format!(
-                        "{} ({error}); use a user with the `monitoring` tag",
-                        ProblemKind::LoginRejected
-                    )
+                    let why = format!(
+                        "rejected the login ({error}); use a user with the `monitoring` tag"
+                    );
+                    self.problems.push(
+                        Problem::new(&endpoint.name, why).of_kind(ProblemKind::LoginRejected),
+                    );
+                    continue;
                 }
                 Err(error) => format!("could not be queried: {error}"),
             };
@@ -177,11 +180,10 @@ impl NodeResponses {
         if lists.len() > 1 {
             let lists: Vec<_> = lists.into_iter().map(join_short_names).collect();
             let why = format!(
-                "{}: nodes list different members: [{}]",
-                ProblemKind::Split,
+                "is split: nodes list different members: [{}]",
                 lists.join("] and [")
             );
-            problems.push(Problem::new("cluster", why));
+            problems.push(Problem::new("cluster", why).of_kind(ProblemKind::Split));
         }
         if let Some(expected) = expected_members
             && !nodes.is_empty()
@@ -191,11 +193,7 @@ impl NodeResponses {
             problems.push(Problem::new("cluster", why));
         }
         for node in &nodes {
-            problems.extend(
-                node.faults(&nodes)
-                    .into_iter()
-                    .map(|why| Problem::new(short_name(&node.name), why)),
-            );
+            problems.extend(node.faults(&nodes));
         }
         Status {
             cluster_name: self
@@ -210,7 +208,7 @@ impl NodeResponses {
 }
 
 impl ClusterMember {
-    fn faults(&self, all: &[Self]) -> Vec<String> {
+    fn faults(&self, all: &[Self]) -> Vec<Problem> {
         let state = match self.state {
             "down" => Some("is down"),
             "maintenance" => Some("is in maintenance mode and accepts no clients"),
@@ -234,14 +232,12 @@ impl ClusterMember {
             .filter(|peer| self.members.contains(peer) && !self.running_members.contains(peer))
             .chain(&self.partitions)
             .collect();
-        if !cut_off.is_empty() {
-            faults.push(format!(
-                "{} from {}",
-                ProblemKind::Partitioned,
-                join_short_names(cut_off)
-            ));
-        }
-        faults
+        let problem = |why| Problem::new(short_name(&self.name), why);
+        let partition = (!cut_off.is_empty()).then(|| {
+            problem(format!("is partitioned from {}", join_short_names(cut_off)))
+                .of_kind(ProblemKind::Partitioned)
+        });
+        faults.into_iter().map(problem).chain(partition).collect()
     }
 
     fn row(&self) -> [String; 9] {

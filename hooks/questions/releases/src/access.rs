@@ -12,7 +12,7 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use serde_json::Value;
 
-use crate::api::{DynApi, ReleaseRef, Result, UserFacingError};
+use crate::api::{Api, ReleaseRef, Result, UserFacingError};
 use crate::details::component_of;
 use crate::places::PodRoutes;
 
@@ -32,7 +32,7 @@ impl std::panic::RefUnwindSafe for ReleaseConnectionInfo {}
 
 impl ReleaseConnectionInfo {
     pub(crate) async fn read(
-        api: &dyn DynApi,
+        api: &dyn Api,
         place: &ReleaseRef,
         desired: DesiredRelease<Value>,
         pods: Vec<Pod>,

@@ -3,7 +3,7 @@
 use http::Request;
 pub use midships_client_kubernetes::ReleaseRef;
 pub use midships_client_kubernetes::caller::{Api, Result, UserFacingError};
-pub(crate) use midships_client_kubernetes::caller::{DynApi, resources};
+pub(crate) use midships_client_kubernetes::caller::{Api, resources};
 pub use midships_client_kubernetes::fields::labelled;
 
 /// Returns the API path of a resource kind, in one namespace or across all namespaces.

@@ -22,7 +22,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::api::{Api, DynApi, ReleaseRef, Result, UserFacingError, path};
+use crate::api::{Api, ReleaseRef, Result, UserFacingError, path};
 use crate::operations::{self, Operations};
 use crate::partial::{UnreadablePart, value_or_record};
 
@@ -199,7 +199,7 @@ pub struct JobDetails {
 ///
 /// # Errors
 /// If the release does not exist, or the caller may not read it.
-pub async fn desired(api: &impl Api, place: &ReleaseRef) -> Result<DesiredRelease<Value>> {
+pub async fn desired(api: &dyn Api, place: &ReleaseRef) -> Result<DesiredRelease<Value>> {
     Ok(place.applied(api).await?.desired)
 }
 
@@ -207,7 +207,7 @@ pub async fn desired(api: &impl Api, place: &ReleaseRef) -> Result<DesiredReleas
 ///
 /// # Errors
 /// If the caller may not list pods.
-pub async fn pods_of(api: &impl Api, place: &ReleaseRef) -> Result<Vec<Pod>> {
+pub async fn pods_of(api: &dyn Api, place: &ReleaseRef) -> Result<Vec<Pod>> {
     place.objects(api).await
 }
 
@@ -215,11 +215,11 @@ pub async fn pods_of(api: &impl Api, place: &ReleaseRef) -> Result<Vec<Pod>> {
 ///
 /// # Errors
 /// If the release does not exist, or the caller may not read it.
-pub async fn details(api: &impl Api, place: &ReleaseRef) -> Result<Details> {
+pub async fn details(api: &dyn Api, place: &ReleaseRef) -> Result<Details> {
     read(api, place).await
 }
 
-fn read<'a>(api: &'a dyn DynApi, place: &'a ReleaseRef) -> BoxFuture<'a, Result<Details>> {
+fn read<'a>(api: &'a dyn Api, place: &'a ReleaseRef) -> BoxFuture<'a, Result<Details>> {
     Box::pin(async move {
         let (maps, sets, deployments, pods, claims, jobs, operations) = futures::join!(
             place.hook_objects::<ConfigMap>(api),

@@ -63,7 +63,7 @@ use self::examiner::ServerQueryContext;
 pub use self::finding::{Diagnosis, Finding};
 use self::finding::{Remedy, SERVERS};
 use self::observation::ReleaseSnapshot;
-use crate::api::{Api, DynApi, ReleaseRef, Result};
+use crate::api::{Api, ReleaseRef, Result};
 use crate::family::QueryReport;
 use crate::{families, long_stop};
 
@@ -83,7 +83,7 @@ pub enum DiagnosisDepth {
 ///
 /// # Errors
 /// When the release or its pods cannot be read.
-pub async fn examine(api: &impl Api, place: &ReleaseRef) -> Result<Diagnosis> {
+pub async fn examine(api: &dyn Api, place: &ReleaseRef) -> Result<Diagnosis> {
     diagnose(api, place, DiagnosisDepth::Everything, &[]).await
 }
 
@@ -92,7 +92,7 @@ pub async fn examine(api: &impl Api, place: &ReleaseRef) -> Result<Diagnosis> {
 /// # Errors
 /// As [`examine`].
 pub async fn examine_to(
-    api: &impl Api,
+    api: &dyn Api,
     place: &ReleaseRef,
     depth: DiagnosisDepth,
 ) -> Result<Diagnosis> {
@@ -104,7 +104,7 @@ pub async fn examine_to(
 /// # Errors
 /// As [`examine`].
 pub async fn examine_probed(
-    api: &impl Api,
+    api: &dyn Api,
     place: &ReleaseRef,
     failures: &[String],
 ) -> Result<Diagnosis> {
@@ -115,12 +115,12 @@ pub async fn examine_probed(
 ///
 /// # Errors
 /// When the release cannot be read, or its servers cannot be queried.
-pub async fn topology(api: &impl Api, place: &ReleaseRef) -> Result<QueryReport> {
+pub async fn topology(api: &dyn Api, place: &ReleaseRef) -> Result<QueryReport> {
     diagnosed_topology(api, place).await
 }
 
 fn diagnosed_topology<'a>(
-    api: &'a dyn DynApi,
+    api: &'a dyn Api,
     place: &'a ReleaseRef,
 ) -> LocalBoxFuture<'a, Result<QueryReport>> {
     Box::pin(async move {
@@ -147,7 +147,7 @@ fn diagnosed_topology<'a>(
 }
 
 pub(crate) fn diagnose<'a>(
-    api: &'a dyn DynApi,
+    api: &'a dyn Api,
     place: &'a ReleaseRef,
     depth: DiagnosisDepth,
     probe_failures: &'a [String],
@@ -233,7 +233,7 @@ fn examine_objects(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
 }
 
 async fn examine_servers(
-    api: &dyn DynApi,
+    api: &dyn Api,
     place: &ReleaseRef,
     seen: &ReleaseSnapshot,
     depth: DiagnosisDepth,

@@ -11,7 +11,7 @@ use midships_model::fields::network::ServiceType;
 use serde_json::Value;
 
 use crate::access::ReleaseConnectionInfo;
-use crate::api::{Api, DynApi, ReleaseRef, Result, UserFacingError};
+use crate::api::{Api, ReleaseRef, Result, UserFacingError};
 use crate::details::component_of;
 use crate::family::Family;
 use crate::places::PodRoutes;
@@ -40,14 +40,14 @@ pub(crate) fn is_operation_chart(chart: &str) -> bool {
 /// # Errors
 /// When the caller may not read the release, its pods or its Secrets, or the chart has no servers.
 pub async fn access(
-    api: &impl Api,
+    api: &dyn Api,
     place: &ReleaseRef,
 ) -> Result<(&'static Family, ReleaseConnectionInfo)> {
     read(api, place).await
 }
 
 pub(crate) fn read<'a>(
-    api: &'a dyn DynApi,
+    api: &'a dyn Api,
     place: &'a ReleaseRef,
 ) -> BoxFuture<'a, Result<(&'static Family, ReleaseConnectionInfo)>> {
     Box::pin(async move {
@@ -68,7 +68,7 @@ pub(crate) fn read<'a>(
 
 /// Like [`access`], for a release whose values and pods have already been read.
 pub(crate) async fn reach(
-    api: &dyn DynApi,
+    api: &dyn Api,
     place: &ReleaseRef,
     desired: DesiredRelease<Value>,
     mut pods: Vec<Pod>,

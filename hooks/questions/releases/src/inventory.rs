@@ -21,7 +21,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::api::{Api, DynApi, ReleaseRef, labelled, resources};
+use crate::api::{Api, ReleaseRef, labelled, resources};
 use crate::backup_jobs::BackupAction;
 use crate::details::{CLUSTER, JobState, OF_HOOKS, state_of};
 use crate::families;
@@ -66,7 +66,7 @@ type ObjectsByRelease<T> = BTreeMap<(String, String), Vec<T>>;
 
 /// Lists the objects of some releases: with one request if the caller may list in all namespaces, otherwise by namespace.
 pub(crate) async fn objects_of<T: DeserializeOwned + Resource<DynamicType = ()>>(
-    api: &dyn DynApi,
+    api: &dyn Api,
     labels: &str,
     releases: &[&Release],
     unknown: &mut Vec<UnreadablePart>,
@@ -103,7 +103,7 @@ pub(crate) fn own<'a, T>(objects: &'a ObjectsByRelease<T>, release: &Release) ->
 
 /// The releases that have servers, with their values.
 pub(crate) async fn with_values<'a>(
-    api: &dyn DynApi,
+    api: &dyn Api,
     releases: &'a [Release],
     unknown: &mut Vec<UnreadablePart>,
 ) -> Vec<(&'a Release, DesiredRelease<Value>)> {
@@ -127,11 +127,11 @@ pub(crate) async fn with_values<'a>(
 }
 
 /// Reads the version, last backup and certificate expiry of each of the `releases`.
-pub async fn inventory(api: &impl Api, releases: &[Release]) -> Inventory {
+pub async fn inventory(api: &dyn Api, releases: &[Release]) -> Inventory {
     read(api, releases).await
 }
 
-fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, Inventory> {
+fn read<'a>(api: &'a dyn Api, releases: &'a [Release]) -> LocalBoxFuture<'a, Inventory> {
     Box::pin(async move {
         let mut unknown = Vec::new();
         let releases = with_values(api, releases, &mut unknown).await;
@@ -170,7 +170,7 @@ fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, 
 
 /// Returns when the certificate or CA in a Secret expires. Read errors are ignored, because a
 /// read-only role usually cannot read Secrets.
-async fn expiry(api: &dyn DynApi, namespace: &str, name: &str) -> Option<Timestamp> {
+async fn expiry(api: &dyn Api, namespace: &str, name: &str) -> Option<Timestamp> {
     if name.is_empty() {
         return None;
     }

@@ -9,7 +9,7 @@ use midships_engine::world::StoredJournal;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::api::{Api, DynApi, ReleaseRef, Result};
+use crate::api::{Api, ReleaseRef, Result};
 
 /// Current and past operations.
 #[derive(Clone, Debug, Default, JsonSchema, PartialEq, Serialize)]
@@ -119,11 +119,11 @@ pub struct PastPlan {
 ///
 /// # Errors
 /// If the journal does not exist, or the caller may not read it.
-pub async fn of_release(api: &impl Api, place: &ReleaseRef) -> Result<Operations> {
+pub async fn of_release(api: &dyn Api, place: &ReleaseRef) -> Result<Operations> {
     read(api, place).await
 }
 
-pub(crate) async fn read(api: &dyn DynApi, place: &ReleaseRef) -> Result<Operations> {
+pub(crate) async fn read(api: &dyn Api, place: &ReleaseRef) -> Result<Operations> {
     let names = ["journal", "operations"].map(|suffix| format!("{}-{suffix}", place.full_name));
     let maps = || place.resources::<ConfigMap>(api);
     let (journal, lease) = futures::join!(maps().get(&names[0]), maps().get(&names[1]));

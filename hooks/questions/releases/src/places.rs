@@ -23,7 +23,7 @@ use midships_model::desired::DesiredRelease;
 use serde_json::Value;
 use tokio::net::TcpStream;
 
-use crate::api::{DynApi, Result, UserFacingError};
+use crate::api::{Api, Result, UserFacingError};
 use crate::details::{component_of, has_condition};
 
 /// How long a direct connection may take before port-forwarding is tried.
@@ -75,7 +75,7 @@ impl PodRoutes {
     /// comes first there, and pod IPs are used only if they are verified or the user trusts them.
     pub(crate) async fn choose_route(
         &mut self,
-        api: &dyn DynApi,
+        api: &dyn Api,
         desired: &DesiredRelease<Value>,
         pods: &[Pod],
         (component, port): (&str, u16),

@@ -17,7 +17,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::api::{Api, DynApi, ReleaseRef, Result, labelled, resources};
+use crate::api::{Api, ReleaseRef, Result, labelled, resources};
 use crate::backup_jobs::BackupAction;
 pub use crate::details::PodCounts;
 use crate::details::{CLUSTER, JobState, OF_HOOKS, PLAN, TRANSFER, state_of};
@@ -116,11 +116,11 @@ type ReleaseKey = (String, String);
 ///
 /// # Errors
 /// If the hook's ConfigMaps, which identify the releases, cannot be listed.
-pub async fn releases(api: &impl Api, namespace: Option<&str>) -> Result<Releases> {
+pub async fn releases(api: &dyn Api, namespace: Option<&str>) -> Result<Releases> {
     list(api, namespace).await
 }
 
-fn list<'a>(api: &'a dyn DynApi, namespace: Option<&'a str>) -> BoxFuture<'a, Result<Releases>> {
+fn list<'a>(api: &'a dyn Api, namespace: Option<&'a str>) -> BoxFuture<'a, Result<Releases>> {
     Box::pin(async move {
         let (maps, sets, deployments, jobs) = futures::join!(
             config_maps(api, namespace, OF_HOOKS),
@@ -207,7 +207,7 @@ fn list<'a>(api: &'a dyn DynApi, namespace: Option<&'a str>) -> BoxFuture<'a, Re
 
 /// Sets the health of an operation chart's release from its journal. Such a chart has no servers,
 /// and its Job is deleted on success.
-async fn with_operation_state(api: &dyn DynApi, mut release: Release) -> Release {
+async fn with_operation_state(api: &dyn Api, mut release: Release) -> Release {
     if !is_operation_chart(&release.chart) {
         return release;
     }
@@ -239,7 +239,7 @@ fn operation_state(journal: &Operations) -> Health {
 ///
 /// # Errors
 /// If the hook's ConfigMaps, which identify the releases, cannot be listed.
-pub async fn full_names(api: &impl Api, namespace: &str) -> Result<BTreeSet<String>> {
+pub async fn full_names(api: &dyn Api, namespace: &str) -> Result<BTreeSet<String>> {
     let maps = config_maps(api, Some(namespace), OF_HOOKS)
         .await?
         .into_iter();
@@ -250,7 +250,7 @@ pub async fn full_names(api: &impl Api, namespace: &str) -> Result<BTreeSet<Stri
 
 /// The metadata of the `ConfigMap`s with these labels.
 async fn config_maps(
-    api: &dyn DynApi,
+    api: &dyn Api,
     namespace: Option<&str>,
     labels: &str,
 ) -> Result<Vec<MetadataOnlyObject>> {
@@ -441,33 +441,40 @@ mod tests {
         upgraded: &'static str,
     }
 
-    impl Api for FailedJob {
-        async fn ask<T: serde::de::DeserializeOwned + Send>(
-            &self,
-            _: &str,
+    use futures::future::BoxFuture;
+    use midships_client_kubernetes::{Transport, UserFacingError};
+
+    impl Transport<UserFacingError> for FailedJob {
+        fn send<'a>(
+            &'a self,
+            _: &'a str,
             request: http::Request<Vec<u8>>,
-        ) -> Result<T> {
-            let object = |name: &str| {
-                let labels = json!({CLUSTER: "r", "app.kubernetes.io/name": "redis", "app.kubernetes.io/instance": "r"});
-                json!({"metadata": {"name": name, "namespace": "shop", "labels": labels}})
-            };
-            let (mut job, mut lease) = (object(self.name), object("r-operations"));
-            let failed = json!({"type": "Failed", "status": "True", "lastTransitionTime": "1970-01-01T00:01:00Z"});
-            job["status"] = json!({"conditions": [failed]});
-            job["spec"] = json!({"template": {"spec": {"containers": [{"name": "hook", "args": ["--action=restart"]}]}}});
-            lease["metadata"]["annotations"] = json!({UPGRADE_FINISHED: self.upgraded});
-            let uri = request.uri().to_string();
-            let items = match (uri.contains("/jobs"), uri.contains("component")) {
-                (true, _) => vec![job],
-                // The lease has no component label.
-                (false, true) => vec![object("r-after")],
-                (false, false) => vec![object("r-after"), lease],
-            };
-            let row = json!({"cells": ["1/1"], "object": object("r-server")});
-            let all = json!({"metadata": {}, "items": items, "columnDefinitions": [{"name": "Ready"}], "rows": [row]});
-            Ok(serde_json::from_value(all).unwrap())
+        ) -> BoxFuture<'a, Result<Vec<u8>>> {
+            Box::pin(async move {
+                let object = |name: &str| {
+                    let labels = json!({CLUSTER: "r", "app.kubernetes.io/name": "redis", "app.kubernetes.io/instance": "r"});
+                    json!({"metadata": {"name": name, "namespace": "shop", "labels": labels}})
+                };
+                let (mut job, mut lease) = (object(self.name), object("r-operations"));
+                let failed = json!({"type": "Failed", "status": "True", "lastTransitionTime": "1970-01-01T00:01:00Z"});
+                job["status"] = json!({"conditions": [failed]});
+                job["spec"] = json!({"template": {"spec": {"containers": [{"name": "hook", "args": ["--action=restart"]}]}}});
+                lease["metadata"]["annotations"] = json!({UPGRADE_FINISHED: self.upgraded});
+                let uri = request.uri().to_string();
+                let items = match (uri.contains("/jobs"), uri.contains("component")) {
+                    (true, _) => vec![job],
+                    // The lease has no component label.
+                    (false, true) => vec![object("r-after")],
+                    (false, false) => vec![object("r-after"), lease],
+                };
+                let row = json!({"cells": ["1/1"], "object": object("r-server")});
+                let all = json!({"metadata": {}, "items": items, "columnDefinitions": [{"name": "Ready"}], "rows": [row]});
+                Ok(all.to_string().into_bytes())
+            })
         }
     }
+
+    impl Api for FailedJob {}
 
     #[tokio::test]
     async fn a_failed_command_counts_until_a_later_upgrade() {

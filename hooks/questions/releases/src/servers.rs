@@ -23,7 +23,7 @@ pub enum ReleaseServerClient {
 /// # Errors
 /// If the caller may not read the release or its password, or the release has no servers that can
 /// be queried.
-pub async fn of_release(api: &impl Api, place: &ReleaseRef) -> Result<ReleaseServerClient> {
+pub async fn of_release(api: &dyn Api, place: &ReleaseRef) -> Result<ReleaseServerClient> {
     let (family, access) = families::access(api, place).await?;
     if family.name == redis::FAMILY.name {
         redis::connect(&access).map(|(pods, scope)| ReleaseServerClient::Redis(pods, scope))

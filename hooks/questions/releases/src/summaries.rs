@@ -7,7 +7,7 @@ use futures::{StreamExt, stream};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::api::{Api, DynApi, ReleaseRef};
+use crate::api::{Api, ReleaseRef};
 use crate::doctor::catalog::FindingKind;
 use crate::doctor::{Diagnosis, DiagnosisDepth, Finding, diagnose};
 use crate::families;
@@ -142,15 +142,11 @@ impl Summary {
 
 /// Adds the cause of each release's state, and queries the servers as `check` selects. The future
 /// is not `Send`.
-pub async fn summarize(api: &impl Api, listed: Releases, check: ServerCheck) -> Summaries {
+pub async fn summarize(api: &dyn Api, listed: Releases, check: ServerCheck) -> Summaries {
     complete(api, listed, check).await
 }
 
-fn complete(
-    api: &dyn DynApi,
-    listed: Releases,
-    check: ServerCheck,
-) -> LocalBoxFuture<'_, Summaries> {
+fn complete(api: &dyn Api, listed: Releases, check: ServerCheck) -> LocalBoxFuture<'_, Summaries> {
     Box::pin(async move {
         let is_checked = check == ServerCheck::Always
             || (check == ServerCheck::IfFast && listed.releases.len() <= SHORT_LIST);

@@ -154,14 +154,13 @@ fn differences(
         for server in answered.difference(by) {
             let by: Vec<&str> = by.iter().copied().collect();
             let why = format!(
-                "{} {} (ID {}) at {}, but {} does",
-                ProblemKind::BrokerUnlisted,
+                "does not list broker {} (ID {}) at {}, but {} does",
                 broker.name,
                 broker.id,
                 broker.address,
                 by.join(", ")
             );
-            problems.push(Problem::new(*server, why));
+            problems.push(Problem::new(*server, why).of_kind(ProblemKind::BrokerUnlisted));
         }
     }
     problems

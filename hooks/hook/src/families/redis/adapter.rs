@@ -12,7 +12,6 @@ use midships_client_redis::site_role;
 use midships_engine::step::{Problem, RequestFailure};
 use midships_engine::world::CommandFault;
 use midships_model::redis::settings::field;
-use midships_operations_redis::cluster_standby::SiteCommand;
 use midships_operations_redis::{Answer, Command, DesiredRelease, Query, Server};
 
 use super::{site_state, source, stopping};
@@ -198,7 +197,7 @@ impl RedisAdapter {
 impl Adapter for RedisAdapter {
     type Query = Query;
     type Answer = Answer;
-    type Command = SiteCommand;
+    type Command = Command;
 
     async fn ask(
         &self,
@@ -233,7 +232,7 @@ impl Adapter for RedisAdapter {
     async fn stop_refusal(
         &self,
         kubernetes: &kubernetes::Client,
-        command: &SiteCommand,
+        command: &Command,
     ) -> Option<Problem> {
         let PodRemoval::Evicted(pod) = Self::removed_pods(command) else {
             return None;
@@ -244,12 +243,10 @@ impl Adapter for RedisAdapter {
         Some(risk.await?.refusal_of_restart(&pod))
     }
 
-    fn removed_pods(command: &SiteCommand) -> PodRemoval {
+    fn removed_pods(command: &Command) -> PodRemoval {
         match command {
-            SiteCommand::Usual(Command::Restart(clearance)) => {
-                PodRemoval::Evicted(clearance.pod().to_owned())
-            }
-            SiteCommand::Usual(Command::Change(change)) => pods_removed_by(change),
+            Command::Restart(clearance) => PodRemoval::Evicted(clearance.pod().to_owned()),
+            Command::Change(change) => pods_removed_by(change),
             _ => PodRemoval::NONE,
         }
     }
@@ -257,11 +254,10 @@ impl Adapter for RedisAdapter {
     async fn perform(
         &self,
         kubernetes: &kubernetes::Client,
-        command: &SiteCommand,
+        command: &Command,
     ) -> Result<(), CommandFault> {
         match command {
-            SiteCommand::Usual(command) => self.perform_usual(kubernetes, command).await,
-            SiteCommand::Order {
+            Command::Order {
                 address,
                 run_id,
                 order,
@@ -271,22 +267,9 @@ impl Adapter for RedisAdapter {
                 };
                 given.await.map_err(|error| error.of_command(address))
             }
-            SiteCommand::Record { cluster, entries } => {
-                site_state::write(kubernetes, cluster, entries)
-                    .await
-                    .map_err(|error| CommandFault::Unanswered(error.unanswered()))
-            }
-        }
-    }
-}
-
-impl RedisAdapter {
-    async fn perform_usual(
-        &self,
-        kubernetes: &kubernetes::Client,
-        command: &Command,
-    ) -> Result<(), CommandFault> {
-        match command {
+            Command::Record { cluster, entries } => site_state::write(kubernetes, cluster, entries)
+                .await
+                .map_err(|error| CommandFault::Unanswered(error.unanswered())),
             Command::Restart(clearance) => {
                 adapter::evict(kubernetes, clearance.pod(), clearance.uid()).await
             }
@@ -311,6 +294,8 @@ impl RedisAdapter {
         }
     }
 }
+
+impl RedisAdapter {}
 
 /// Prefixes the message of a fault with the values field that caused it.
 fn with_field(field: &str, fault: CommandFault) -> CommandFault {

@@ -277,14 +277,13 @@ impl Release for DesiredRelease {
             RedisAdapter::new(credentials, encryption).of_release(&desired),
             (desired.namespace.clone(), desired.full_name.clone()),
         );
-        let replication = desired.site.clone();
         context.session((&place.0, &place.1), adapter, move |phase| {
             let phase = phase.around_an_upgrade();
             PhaseOperations {
                 operations: phase.map_or_else(Vec::new, |phase| {
-                    cluster_standby::operations(&desired, &replication, phase)
+                    cluster_standby::operations(&desired, phase)
                 }),
-                repairs: cluster_standby::repairs(&desired),
+                repairs: release::repairs(&desired),
                 surveys: phase.map_or(PlanningTime::InTurn, release::surveys),
             }
         })

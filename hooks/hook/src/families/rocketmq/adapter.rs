@@ -309,15 +309,14 @@ impl Adapter for RocketmqAdapter {
                 let table = async { self.accounts(address)?.table().await };
                 table.await.map(Answer::Accounts).map_err(unanswered)
             }
-            Query::Rocketmq { address, .. } if let Some((topic, queue)) = query.as_queue_end() => {
-                let end = self.bound(address, topic, queue, true).await?;
-                Ok(Answer::Rocketmq(client::Answer {
-                    // Use a placeholder, because the client does not return the broker's version
-                    // with this response.
-                    version: client::ProductVersion(0),
-                    reply: client::Reply::Offset(Some(end)),
-                }))
-            }
+            Query::QueueEnd {
+                address,
+                topic,
+                queue,
+            } => self
+                .bound(address, topic, *queue, true)
+                .await
+                .map(Answer::QueueEnd),
             Query::Rocketmq { address, request } => self
                 .client
                 .call(address, request)

@@ -444,7 +444,7 @@ mod tests {
         }
         let prints = [Phase::After, Phase::Delete].map(|phase| {
             let operations = work(&transfer, phase, false).operations;
-            operations[0].fingerprint()
+            operations[0].identity().fingerprint
         });
         assert_ne!(prints[0], prints[1], "the end of a release takes back");
     }

@@ -10,10 +10,11 @@ use midships_model::redis::cluster_standby::{
 };
 use midships_operations_workloads::verdict::{act, wait};
 
-use super::command::{SiteCommand, remove, set};
+use super::command::{remove, set};
 use super::site::{Assessment, ClusterSite, RespondingServer};
 use crate::query::Observation;
 use crate::view::ObservationReader;
+use crate::vocabulary::Command;
 
 /// Stops the writes of every server. Replicas are included, because a failover could promote one.
 pub(super) fn writes_stopped(site: &ClusterSite, fence: u64, seen: &Observation) -> Assessment {
@@ -22,7 +23,7 @@ pub(super) fn writes_stopped(site: &ClusterSite, fence: u64, seen: &Observation)
     Ok(act(open.map(|one| one.set_fence(fence)), "stopping writes"))
 }
 
-pub(super) fn withdrawals(site: &ClusterSite, seen: &Observation) -> Vec<SiteCommand> {
+pub(super) fn withdrawals(site: &ClusterSite, seen: &Observation) -> Vec<Command> {
     site.members(seen)
         .filter_map(RespondingServer::withdrawal)
         .collect()

@@ -3,7 +3,9 @@
 use midships_client_kubernetes::growth;
 use midships_client_redis::{SLOTS, Slots};
 use midships_engine::remedy::Remedy::{Rollback, Upgrade};
-use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome, Problem, Verdict};
+use midships_engine::step::{
+    Limits, Operation, OperationIdentity, Phase, PlanningOutcome, Problem, Verdict,
+};
 use midships_model::redis::cluster_standby::{
     ACCEPTED, FIRST_FENCE, HANDOVER, INTENT, PROMOTED, PROMOTION, STATUS, STOP, SiteDataset,
     StandbyRecord,
@@ -15,7 +17,7 @@ use super::joining::{is_left_over, others_serve};
 use super::promotion::{describe, masters_restarted, newest_copy};
 use super::saving::baselines;
 use super::site::{BACK_OFF_SECONDS, ClusterSite, RespondingServer};
-use super::step::{SiteStep, StepGoal};
+use super::step::StepGoal;
 use crate::desired::DesiredRelease;
 use crate::layout;
 use crate::query::{Observation, Query};
@@ -56,7 +58,7 @@ impl From<PendingReason> for PlanningObstacle {
     }
 }
 
-type Steps = Result<Vec<SiteStep>, PlanningObstacle>;
+type Steps = Result<Vec<RedisStep>, PlanningObstacle>;
 
 fn refuse<T>(
     object: &str,
@@ -66,7 +68,7 @@ fn refuse<T>(
     Err(PlanningObstacle::Refused(Problem::new(object, why, remedy)))
 }
 
-fn recorded(site: &ClusterSite, entries: super::command::ConfigMapEntries, why: &str) -> SiteStep {
+fn recorded(site: &ClusterSite, entries: super::command::ConfigMapEntries, why: &str) -> RedisStep {
     StepGoal::StateRecorded {
         entries,
         why: why.to_owned(),
@@ -284,7 +286,7 @@ impl SiteOperation {
         )
     }
 
-    fn follow(&self, seen: &Observation) -> Vec<SiteStep> {
+    fn follow(&self, seen: &Observation) -> Vec<RedisStep> {
         let is_done = matches!(standby_following(&self.site, seen), Ok(Verdict::Done));
         Vec::from_iter((!is_done).then(|| StepGoal::StandbyFollowing.at(&self.site)))
     }
@@ -403,7 +405,7 @@ impl SiteOperation {
 
 /// The steps that form a Redis Cluster from the standby servers that hold `copy`, the dataset
 /// chosen for the promotion.
-fn form(site: &ClusterSite, copy: &SiteDataset) -> Vec<SiteStep> {
+fn form(site: &ClusterSite, copy: &SiteDataset) -> Vec<RedisStep> {
     let masters = site.only(|server| copy.holders.iter().any(|it| it.pod == server.pod));
     let known: Option<Vec<Slots>> = copy
         .holders
@@ -443,39 +445,28 @@ fn form(site: &ClusterSite, copy: &SiteDataset) -> Vec<SiteStep> {
         vec![set(PROMOTION, &served), set(PROMOTED, &report)],
         &report,
     );
-    strays
-        .into_iter()
-        .chain(formation.map(SiteStep::Usual))
-        .chain([done])
-        .collect()
+    strays.into_iter().chain(formation).chain([done]).collect()
 }
 
 impl Operation for SiteOperation {
-    type Step = SiteStep;
+    type Step = RedisStep;
 
-    fn name(&self) -> &'static str {
-        match self.plan {
-            SiteOperationKind::RefuseStandby
-            | SiteOperationKind::Demote
-            | SiteOperationKind::Promote => "change_site_role",
-            SiteOperationKind::Follow => "await_standby",
-            SiteOperationKind::Join => "form_promoted_cluster",
-        }
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits {
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new(
+            match self.plan {
+                SiteOperationKind::RefuseStandby
+                | SiteOperationKind::Demote
+                | SiteOperationKind::Promote => "change_site_role",
+                SiteOperationKind::Follow => "await_standby",
+                SiteOperationKind::Join => "form_promoted_cluster",
+            },
+            self.phase,
+            &self.desired.digest,
+        )
+        .within(Limits {
             seconds: PATIENCE_SECONDS,
             ..Limits::default()
-        }
+        })
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
@@ -494,7 +485,7 @@ impl Operation for SiteOperation {
         seen.unasked(queries)
     }
 
-    fn plan(&self, seen: &Observation) -> PlanningOutcome<SiteStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         let steps = match self.plan {
             SiteOperationKind::RefuseStandby => self.refuse_standby(seen),
             SiteOperationKind::Demote => self.demote(seen),

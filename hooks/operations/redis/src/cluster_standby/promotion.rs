@@ -11,13 +11,14 @@ use midships_model::redis::cluster_standby::{
 };
 use midships_operations_workloads::verdict::{act, wait};
 
-use super::command::{SiteCommand, remove, set};
+use super::command::{remove, set};
 use super::site::{
     Assessment, BACK_OFF_SECONDS, ClusterSite, RespondingServer, failure, now, wait_up_to,
 };
 use crate::query::Observation;
 use crate::steps::condition::PendingReason;
 use crate::view::{ObservationReader, ServerClusterView};
+use crate::vocabulary::Command;
 
 /// How long the standby's replication process (the feeder) may take to acknowledge a request.
 /// `SERVER_SECONDS` is how long a server may be unresponsive before another one replaces it.
@@ -305,7 +306,7 @@ fn choose(
     stopped: &StopResponse,
     may_guess: bool,
     seen: &Observation,
-) -> Verdict<SiteCommand> {
+) -> Verdict<Command> {
     let exact = of_chain(site, record, &stopped.chain, &stopped.offsets, seen)
         .into_iter()
         .collect::<Option<Vec<_>>>();
@@ -382,7 +383,7 @@ pub(super) fn copy_released(site: &ClusterSite, id: u64, seen: &Observation) -> 
 
 /// Returns the next command that prepares a server to restart with its data but without its cluster
 /// configuration. With an AOF, this needs no RDB save and therefore no free disk space.
-fn promote(one: RespondingServer) -> Option<SiteCommand> {
+fn promote(one: RespondingServer) -> Option<Command> {
     let has_aof = one.info.truth("aof_enabled") == Some(true)
         && one.info.text("aof_last_write_status") != Some("err");
     // Finish the RDB save before sending the promotion command, because the server could crash

@@ -8,9 +8,9 @@ use midships_engine::step::{Problem, Verdict};
 use midships_operations_workloads::verdict::{act, wait};
 use serde::{Deserialize, Serialize};
 
-use super::command::SiteCommand;
 use super::site::{ClusterSite, RespondingServer};
 use crate::query::Observation;
+use crate::vocabulary::Command;
 
 /// The number of RDB saves that a server had started when the demotion was planned. Only later
 /// saves prove that its disk has room.
@@ -54,7 +54,7 @@ pub(super) fn data_saved(
     before: &SaveBaselines,
     is_required: bool,
     seen: &Observation,
-) -> Verdict<SiteCommand> {
+) -> Verdict<Command> {
     let (mut orders, mut busy) = (Vec::new(), None);
     for (pod, before) in before {
         let Some(one) = site

@@ -15,14 +15,14 @@ use midships_model::redis_cluster::replication::ClusterReplication;
 use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
 
-use super::command::{ConfigMapEntries, SiteCommand};
+use super::command::ConfigMapEntries;
 use crate::desired::{DesiredRelease, Server, Shard};
 use crate::query::{Answer, Observation, Query};
 use crate::steps::condition::PendingReason;
 use crate::view::{ObservationReader, ask_config_map};
 use crate::vocabulary::Command;
 
-pub(super) type Assessment = Result<Verdict<SiteCommand>, PendingReason>;
+pub(super) type Assessment = Result<Verdict<Command>, PendingReason>;
 
 const SINCE: &str = "since";
 /// The kubelet's maximum `CrashLoopBackOff` delay. Promotion and demotion restart the container,
@@ -107,17 +107,17 @@ impl RespondingServer<'_> {
 
     /// The command that blocks the server's writes by setting `min-replicas-to-write` to `fence`. A
     /// `fence` of 0 resumes them.
-    pub(crate) fn set_fence(self, fence: u64) -> SiteCommand {
+    pub(crate) fn set_fence(self, fence: u64) -> Command {
         let request = Request::Configure {
             name: MIN_REPLICAS.to_owned(),
             value: fence.to_string(),
         };
-        SiteCommand::Usual(Command::redis(&self.server.address, request))
+        Command::redis(&self.server.address, request)
     }
 
     /// The command that cancels the promotion or demotion that the server's next restart would
     /// carry out, or `None` if none is pending.
-    pub(crate) fn withdrawal(self) -> Option<SiteCommand> {
+    pub(crate) fn withdrawal(self) -> Option<Command> {
         // A standby server announces its pod name as its address, because the process that it
         // replicates from (the feeder) identifies it by that name.
         let address = if self.is_standby() {
@@ -137,8 +137,8 @@ impl RespondingServer<'_> {
         self.info.text("rdb_last_bgsave_status") == Some("err")
     }
 
-    pub(crate) fn order(self, order: RoleChangeCommand) -> SiteCommand {
-        SiteCommand::Order {
+    pub(crate) fn order(self, order: RoleChangeCommand) -> Command {
+        Command::Order {
             address: self.server.address.clone(),
             run_id: self.info.text("run_id").unwrap_or_default().to_owned(),
             order,
@@ -297,9 +297,9 @@ impl ClusterSite {
         &self,
         entries: ConfigMapEntries,
         why: impl Into<String>,
-    ) -> Verdict<SiteCommand> {
+    ) -> Verdict<Command> {
         act(
-            [SiteCommand::Record {
+            [Command::Record {
                 cluster: self.cluster.clone(),
                 entries,
             }],
@@ -355,12 +355,12 @@ pub(super) fn wait_up_to(
     seconds: i64,
     why: impl Into<String>,
     seen: &Observation,
-) -> Option<Verdict<SiteCommand>> {
+) -> Option<Verdict<Command>> {
     let since = seen.memory.get(SINCE).copied().unwrap_or(now(seen));
     (now(seen) - since < seconds * 1_000_000)
         .then(|| midships_operations_workloads::verdict::remembering(why, SINCE, since))
 }
 
-pub(super) fn failure(trouble: &StandbyProblem) -> Verdict<SiteCommand> {
+pub(super) fn failure(trouble: &StandbyProblem) -> Verdict<Command> {
     Verdict::Fail(Problem::new(&trouble.object, &trouble.why, &trouble.remedy))
 }

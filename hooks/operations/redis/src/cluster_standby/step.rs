@@ -4,29 +4,17 @@ use midships_engine::step::{Direction, Limits, Step, Verdict};
 use midships_operations_workloads::verdict::{self, wait};
 use serde::{Deserialize, Serialize};
 
-use super::command::{ConfigMapEntries, SiteCommand};
+use super::command::ConfigMapEntries;
 use super::saving::{self, SaveBaselines};
 use super::site::{Assessment, BACK_OFF_SECONDS, ClusterSite};
 use super::{demotion, following, joining, promotion};
 use crate::query::{Answer, Observation, Query};
 use crate::shard_slots::ShardSlots;
-use crate::steps::RedisStep;
-use crate::steps::condition::PendingReason;
+use crate::steps::condition::StepBehavior;
+use crate::vocabulary::Command;
 
 /// How long a demotion may block writes while the last ones are uploaded to the bucket, in seconds.
 const DRAIN_SECONDS: u64 = 30;
-
-/// A step of any Redis release. It is untagged, so a regular step serializes exactly as a
-/// `RedisStep`.
-#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-#[serde(untagged)]
-pub enum SiteStep {
-    /// A step that is not specific to promotion or demotion. Such steps also form the cluster after
-    /// a promotion.
-    Usual(RedisStep),
-    /// A step that promotes or demotes a Redis Cluster site.
-    Own(RoleChangeStep),
-}
 
 /// A step of a role change: a goal, and the site that must reach it.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -80,8 +68,8 @@ pub(super) enum StepGoal {
 }
 
 impl StepGoal {
-    pub(super) fn at(self, site: &ClusterSite) -> SiteStep {
-        SiteStep::Own(RoleChangeStep {
+    pub(super) fn at<S: From<RoleChangeStep>>(self, site: &ClusterSite) -> S {
+        S::from(RoleChangeStep {
             site: site.clone(),
             goal: self,
         })
@@ -89,7 +77,7 @@ impl StepGoal {
 }
 
 impl RoleChangeStep {
-    fn name(&self) -> String {
+    pub(crate) fn name(&self) -> String {
         match &self.goal {
             StepGoal::DataSaved { .. } => "data_saved",
             StepGoal::DemotionReversed { .. } => "demotion_reversed",
@@ -114,7 +102,7 @@ impl RoleChangeStep {
         .to_owned()
     }
 
-    fn assess(&self, direction: Direction, seen: &Observation) -> Assessment {
+    fn evaluate(&self, direction: Direction, seen: &Observation) -> Assessment {
         let site = &self.site;
         match (&self.goal, direction) {
             (StepGoal::WritesResumed, _) | (StepGoal::WritesStopped { .. }, Direction::Undoing) => {
@@ -167,23 +155,9 @@ impl RoleChangeStep {
     }
 }
 
-impl Step for SiteStep {
-    type Query = Query;
-    type Answer = Answer;
-    type Command = SiteCommand;
-
-    fn name(&self) -> String {
-        match self {
-            Self::Usual(step) => step.name(),
-            Self::Own(step) => step.name(),
-        }
-    }
-
+impl StepBehavior for RoleChangeStep {
     fn limits(&self) -> Limits {
-        let RoleChangeStep { site, goal } = match self {
-            Self::Usual(step) => return step.limits(),
-            Self::Own(step) => step,
-        };
+        let Self { site, goal } = self;
         Limits {
             seconds: match goal {
                 StepGoal::HandoverRecorded { .. } => DRAIN_SECONDS,
@@ -200,52 +174,30 @@ impl Step for SiteStep {
         }
     }
 
-    fn observe(&self, direction: Direction, seen: &Observation) -> Vec<Query> {
-        match self {
-            Self::Usual(step) => step.observe(direction, seen),
-            Self::Own(step) => step.site.queries(seen),
-        }
+    fn queries(&self, seen: &Observation) -> Vec<Query> {
+        self.site.queries(seen)
     }
 
-    fn assess(&self, direction: Direction, seen: &Observation) -> Verdict<SiteCommand> {
-        match self {
-            Self::Usual(step) => verdict::map(step.assess(direction, seen), SiteCommand::Usual),
-            Self::Own(step) => step
-                .assess(direction, seen)
-                .unwrap_or_else(|PendingReason(why)| wait(why)),
-        }
+    fn assess(&self, seen: &Observation) -> Assessment {
+        self.evaluate(Direction::Doing, seen)
     }
 
-    fn relief(&self, seen: &Observation) -> Vec<SiteCommand> {
-        match self {
-            Self::Usual(step) => step
-                .relief(seen)
-                .into_iter()
-                .map(SiteCommand::Usual)
-                .collect(),
-            Self::Own(step) => demotion::withdrawals(&step.site, seen),
-        }
+    fn undo(&self, seen: &Observation) -> Assessment {
+        self.evaluate(Direction::Undoing, seen)
+    }
+
+    fn relief(&self, seen: &Observation) -> Vec<Command> {
+        demotion::withdrawals(&self.site, seen)
     }
 
     fn undoable(&self) -> bool {
-        match self {
-            Self::Usual(step) => step.undoable(),
-            Self::Own(step) => {
-                matches!(
-                    step.goal,
-                    StepGoal::DataSaved { .. }
-                        | StepGoal::PromotionAnnounced { .. }
-                        | StepGoal::WritesStopped { .. }
-                        | StepGoal::HandoverRecorded { .. }
-                        | StepGoal::CopyChosen { .. }
-                )
-            }
-        }
-    }
-
-    /// These steps are safe to abandon, because the next plan continues from the state of the
-    /// servers and of the site's ConfigMap.
-    fn severable(&self) -> bool {
-        true
+        matches!(
+            self.goal,
+            StepGoal::DataSaved { .. }
+                | StepGoal::PromotionAnnounced { .. }
+                | StepGoal::WritesStopped { .. }
+                | StepGoal::HandoverRecorded { .. }
+                | StepGoal::CopyChosen { .. }
+        )
     }
 }

@@ -67,7 +67,7 @@ impl Simulation for RedisCluster {
     }
 
     fn fingerprint(&self) -> String {
-        self.0.fingerprint()
+        self.0.identity().fingerprint
     }
 
     fn invariant(&self) -> Result<(), String> {

@@ -810,7 +810,7 @@ fn lasting(scenario: &Scenario, fault: Fault, end: &str) -> Result<bool, String>
         let repaired = Arc::new(Mutex::new(repaired));
         let shards = locked(&repaired).simulation.desired().clone();
         let repair = run(&repaired, &RepairSlots::new(shards, Phase::After), None);
-        repair.fingerprint()?;
+        repair.identity().fingerprint?;
         let open = locked(&repaired).simulation.open();
         if !matches!(repair.outcome, Outcome::Done { .. }) || open > 0 {
             return Err(format!("{open} slots stay open: {}", repair.outcome));

@@ -10,13 +10,14 @@ use midships_engine::harness::{Scenario, exercise_sampled};
 use midships_engine::report::Outcome;
 use midships_engine::runner::{self, PlanningTime};
 use midships_engine::simulation::{SharedState, SimulatedWorld, locked};
-use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome};
+use midships_engine::step::{Limits, Operation, OperationIdentity, Phase, PlanningOutcome};
 use midships_model::redis::replication::Role::{self, Primary, Standby};
 use midships_model::redis_cluster::replication::ClusterReplication;
-use midships_operations_redis::cluster_standby::{self, SiteStep};
+use midships_operations_redis::cluster_standby::{self};
 use midships_operations_redis::configure_servers::enforced_settings;
 use midships_operations_redis::simulation::desired;
 use midships_operations_redis::steps::Observation;
+use midships_operations_redis::steps::RedisStep;
 use midships_operations_redis::{DesiredRelease, Query, layout};
 
 use self::simulator::{CHAIN, Site};
@@ -55,8 +56,8 @@ fn sized(role: Role, is_confirmed: bool, shards: u32) -> Values {
 
 impl Values {
     /// The usual operations have their own simulator.
-    fn operations(&self, phase: Phase) -> Vec<Box<dyn Operation<Step = SiteStep>>> {
-        let mut all = cluster_standby::operations(&self.desired, &self.replication, phase);
+    fn operations(&self, phase: Phase) -> Vec<Box<dyn Operation<Step = RedisStep>>> {
+        let mut all = cluster_standby::operations(&self.desired, phase);
         all.retain(|it| OWN.contains(&it.name()));
         all
     }
@@ -66,35 +67,27 @@ impl Values {
 struct One(Values, Phase, usize);
 
 impl One {
-    fn inner(&self) -> Box<dyn Operation<Step = SiteStep>> {
+    fn inner(&self) -> Box<dyn Operation<Step = RedisStep>> {
         self.0.operations(self.1).swap_remove(self.2)
     }
 }
 
 impl Operation for One {
-    type Step = SiteStep;
+    type Step = RedisStep;
 
-    fn name(&self) -> &'static str {
-        self.inner().name()
-    }
-
-    fn phase(&self) -> &'static str {
-        self.1.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.0.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        self.inner().limits()
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity {
+            phase: self.1.as_str(),
+            fingerprint: self.0.desired.digest.clone(),
+            ..self.inner().identity()
+        }
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         self.inner().observe(seen)
     }
 
-    fn plan(&self, seen: &Observation) -> PlanningOutcome<SiteStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         self.inner().plan(seen)
     }
 }

@@ -1,7 +1,9 @@
 //! Plans a `CopyTask`, such as copying store files to replicas, separately for each broker or
 //! broker group, so that a problem with one does not delay the others.
 
-use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Verdict};
+use midships_engine::step::{
+    Limits, Operation, OperationIdentity, PlanningOutcome, Problem, Verdict,
+};
 
 use midships_model::rocketmq::DRAIN_MARGIN_SECONDS;
 
@@ -208,45 +210,38 @@ fn refusing(problem: Option<Problem>) -> Result<Vec<CopyStep>, Problem> {
 impl Operation for CopyOperation {
     type Step = CopyStep;
 
-    fn name(&self) -> &'static str {
-        match self.task {
-            CopyTask::SeedReplicas
-            | CopyTask::SeedNewReplicas
-            | CopyTask::MergeReplicas
-            | CopyTask::RepairReplicas
-            | CopyTask::AlignReplicas => "seed_replicas",
-            CopyTask::RewindOffsets => "rewind_offsets",
-            CopyTask::RecoverControllers { .. } => "recover_controllers",
-            CopyTask::EnableControllers | CopyTask::CheckMode | CopyTask::CancelHolds => {
-                "enable_controllers"
-            }
-        }
-    }
-
-    fn phase(&self) -> &'static str {
-        "after"
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits {
-            seconds: match self.task {
-                CopyTask::RewindOffsets => 900,
-                // Wait as long as pods may take to start, because the controllers are still
-                // starting.
-                CopyTask::EnableControllers => self.desired.patience_seconds,
-                CopyTask::CheckMode => 30,
-                // Allow extra time per broker, because the replicas are compared one after another.
-                CopyTask::RepairReplicas | CopyTask::AlignReplicas => {
-                    180 + 60 * self.desired.brokers.len() as u64
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity {
+            name: match self.task {
+                CopyTask::SeedReplicas
+                | CopyTask::SeedNewReplicas
+                | CopyTask::MergeReplicas
+                | CopyTask::RepairReplicas
+                | CopyTask::AlignReplicas => "seed_replicas",
+                CopyTask::RewindOffsets => "rewind_offsets",
+                CopyTask::RecoverControllers { .. } => "recover_controllers",
+                CopyTask::EnableControllers | CopyTask::CheckMode | CopyTask::CancelHolds => {
+                    "enable_controllers"
                 }
-                _ => 180,
             },
-            rounds: ROUNDS,
-            ..Limits::default()
+            phase: "after",
+            fingerprint: self.desired.digest.clone(),
+            limits: Limits {
+                seconds: match self.task {
+                    CopyTask::RewindOffsets => 900,
+                    // Wait as long as pods may take to start, because the controllers are still
+                    // starting.
+                    CopyTask::EnableControllers => self.desired.patience_seconds,
+                    CopyTask::CheckMode => 30,
+                    // Allow extra time per broker, because the replicas are compared one after another.
+                    CopyTask::RepairReplicas | CopyTask::AlignReplicas => {
+                        180 + 60 * self.desired.brokers.len() as u64
+                    }
+                    _ => 180,
+                },
+                rounds: ROUNDS,
+                ..Limits::default()
+            },
         }
     }
 

@@ -12,7 +12,9 @@ use std::collections::BTreeSet;
 
 use midships_client_kubernetes::inventory::ReleaseInventory;
 use midships_engine::remedy::Remedy::Reapply;
-use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, RequestFailure};
+use midships_engine::step::{
+    Limits, Operation, OperationIdentity, PlanningOutcome, Problem, RequestFailure,
+};
 use midships_operations_workloads::discard::{self, LogComparison, LogRange};
 
 use self::steps::RestoreStep;
@@ -362,23 +364,11 @@ impl RestoreMasters {
 impl Operation for RestoreMasters {
     type Step = RestoreStep;
 
-    fn name(&self) -> &'static str {
-        "restore_masters"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.phase.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits {
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity::new("restore_masters", self.phase, &self.desired.digest).within(Limits {
             rounds: 5,
             ..survey::limits(&self.desired, self.phase)
-        }
+        })
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {

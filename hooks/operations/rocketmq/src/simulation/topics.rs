@@ -866,6 +866,14 @@ impl Simulation for TopicTransferSimulation {
         if let Query::Accounts(address) = query {
             return Ok(Answer::Accounts(self.accounts.table(address)));
         }
+        if let Query::QueueEnd { address, topic, .. } = query {
+            // Only a replica that still has the topic's queues reports messages. No target master here has a topic that is in use.
+            let has_queues = self.masters.iter().any(|master| {
+                master.replica().as_ref() == Some(address)
+                    && master.copies.iter().any(|copies| copies.contains(topic))
+            });
+            return Ok(Answer::QueueEnd(has_queues.into()));
+        }
         let Query::Rocketmq { address, request } = query else {
             return Err(RequestFailure {
                 object: query.object(),
@@ -875,14 +883,6 @@ impl Simulation for TopicTransferSimulation {
         let at = |master: &SimulatedMaster| master.identity.address == *address;
         let mut reply = if self.servers.contains_key(address) {
             self.serve_as_name_server(address, request)
-        } else if let Some((topic, _)) = query.as_queue_end() {
-            // Report a non-empty queue only for a replica that still has the topic's queues. In
-            // these tests, no target master has a topic that is in use.
-            let has_queues = self.masters.iter().any(|master| {
-                master.replica().as_ref() == Some(address)
-                    && master.copies.iter().any(|copies| copies.contains(topic))
-            });
-            Some(Reply::Offset(Some(has_queues.into())))
         } else if let Some(index) = self.masters.iter().position(at) {
             self.serve_as_broker(index, request)
         } else {

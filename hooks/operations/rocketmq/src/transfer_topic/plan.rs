@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use midships_engine::remedy::Remedy::Upgrade;
-use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Responses};
+use midships_engine::step::{
+    Limits, Operation, OperationIdentity, PlanningOutcome, Problem, Responses,
+};
 use midships_model::rocketmq_topic_transfer::TransferAction;
 
 use super::checks::SourceTopic;
@@ -121,22 +123,15 @@ impl TransferTopic {
 impl Operation for TransferTopic {
     type Step = RocketmqStep;
 
-    fn name(&self) -> &'static str {
-        "transfer_topic"
-    }
-
-    fn phase(&self) -> &'static str {
-        Phase::After.as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.wish.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits {
-            rounds: 8,
-            ..Limits::default()
+    fn identity(&self) -> OperationIdentity {
+        OperationIdentity {
+            name: "transfer_topic",
+            phase: Phase::After.as_str(),
+            fingerprint: self.wish.digest.clone(),
+            limits: Limits {
+                rounds: 8,
+                ..Limits::default()
+            },
         }
     }
 

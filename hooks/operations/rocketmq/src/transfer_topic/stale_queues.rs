@@ -35,8 +35,11 @@ pub(super) struct TargetQueue<'a> {
 impl TargetQueue<'_> {
     /// The queries for the queue's end offset on this broker and on its master.
     pub(super) fn queries(&self) -> [Query; 2] {
-        [self.address, &self.master.address]
-            .map(|address| Query::queue_end(address, &self.topic, self.id))
+        [self.address, &self.master.address].map(|address| Query::QueueEnd {
+            address: address.clone(),
+            topic: self.topic.clone(),
+            queue: self.id,
+        })
     }
 }
 
@@ -85,9 +88,9 @@ pub(super) fn stale(
 ) -> Result<Vec<String>, RequestFailure> {
     let mut found = BTreeSet::new();
     for queue in queues {
-        let [own, of_master] = queue.queries().map(|query| view.offset(&query));
-        let is_in_use = queue.exists && of_master? > Some(0);
-        if !is_in_use && own? > Some(0) {
+        let [own, of_master] = queue.queries().map(|query| view.queue_end(&query));
+        let is_in_use = queue.exists && of_master? > 0;
+        if !is_in_use && own? > 0 {
             let TargetQueue {
                 master,
                 address,

@@ -80,7 +80,7 @@ fn planned_without(
     let mut world = world.at_work();
     let now = world.now();
     let mut seen = Responses::new(now, Memory::new());
-    for _ in 0..operation.limits().rounds {
+    for _ in 0..operation.identity().limits.rounds {
         for query in operation.observe(&seen) {
             let answer = match &query {
                 Query::Rocketmq { address, .. } if address == silent => Err(RequestFailure {

@@ -80,11 +80,8 @@ pub(super) fn server_problems(landscape: &DiscoveredTopology, servers: &[Server]
             && used >= maximum / 100 * MUCH_MEMORY_PERCENT
         {
             let (used, maximum) = (figures::bytes(used), figures::bytes(maximum));
-            let why = format!(
-                "{} {used} of its {maximum} maxmemory",
-                ProblemKind::MemoryFull
-            );
-            problems.push(Problem::new(&server.address, why));
+            let why = format!("uses {used} of its {maximum} maxmemory");
+            problems.push(Problem::new(&server.address, why).of_kind(ProblemKind::MemoryFull));
         }
     }
     for found in &landscape.found {
@@ -111,17 +108,15 @@ fn replication_problem(server: &Server) -> Option<Problem> {
 
 /// The problems that a server reports about itself.
 fn self_reported_problems(found: &DiscoveredServer) -> Vec<Problem> {
-    let mut whys = Vec::new();
+    let mut problems = Vec::new();
     if let Some(cluster) = &found.cluster
         && cluster.text("cluster_state") != Some("ok")
     {
         let state = cluster.text("cluster_state").unwrap_or("unknown");
-        whys.push(format!(
-            "{}: cluster_state is {state}",
-            ProblemKind::NotServing
-        ));
+        let why = format!("is not serving keys: cluster_state is {state}");
+        problems.push(Problem::new(found.address(), why).of_kind(ProblemKind::NotServing));
     }
-    whys.extend(persistence_failures(&found.information));
+    let mut whys = persistence_failures(&found.information);
     if let Some(view) = &found.view {
         whys.extend(open_slots(view));
         let meeting = view.all().filter(|node| node.is_meeting);
@@ -130,9 +125,11 @@ fn self_reported_problems(found: &DiscoveredServer) -> Vec<Problem> {
             format!("has a pending CLUSTER MEET handshake with {address}")
         }));
     }
-    whys.into_iter()
-        .map(|why| Problem::new(found.address(), why))
-        .collect()
+    problems.extend(
+        whys.into_iter()
+            .map(|why| Problem::new(found.address(), why)),
+    );
+    problems
 }
 
 /// Describes failed RDB and AOF writes. By default, a server then rejects writes.

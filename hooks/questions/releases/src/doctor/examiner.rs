@@ -8,7 +8,7 @@ use super::finding::Diagnosis;
 use super::observation::ReleaseSnapshot;
 use super::sites::links::LinkDiscovery;
 use crate::access::ReleaseConnectionInfo;
-use crate::api::{DynApi, Result, UserFacingError};
+use crate::api::{Api, Result, UserFacingError};
 use crate::family::Family;
 
 /// The time limit for querying the servers. A RabbitMQ node responds only after its calls to a dead
@@ -31,7 +31,7 @@ pub(super) struct ProductChecks {
 /// The inputs for querying the servers of a release.
 #[derive(Clone, Copy)]
 pub(super) struct ServerQueryContext<'a> {
-    pub api: &'a dyn DynApi,
+    pub api: &'a dyn Api,
     pub seen: &'a ReleaseSnapshot,
     pub access: &'a ReleaseConnectionInfo,
     /// Whether the slow queries run too.

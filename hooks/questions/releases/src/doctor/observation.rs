@@ -26,7 +26,7 @@ use super::mounts::{self, SecretMount};
 use super::rendered::{self, RenderedObject};
 use super::unready::{self, UnreadyReasons};
 use crate::access::ReleaseConnectionInfo;
-use crate::api::{DynApi, ReleaseRef, Result, UserFacingError, labelled, resources};
+use crate::api::{Api, ReleaseRef, Result, UserFacingError, labelled, resources};
 use crate::details::{component_of, has_condition};
 use crate::families;
 use crate::family::Family;
@@ -99,7 +99,7 @@ pub(super) struct ReleaseSnapshot {
 impl ReleaseSnapshot {
     /// Reads the objects of a release, and records in `found` the parts that could not be read.
     pub(crate) async fn read(
-        api: &dyn DynApi,
+        api: &dyn Api,
         place: &ReleaseRef,
         found: &mut Diagnosis,
     ) -> Result<Self> {
@@ -200,7 +200,7 @@ impl ReleaseSnapshot {
     /// Reads the release's rendered objects, and the endpoints and Secrets that they refer to.
     pub(crate) async fn read_rendered(
         &mut self,
-        api: &dyn DynApi,
+        api: &dyn Api,
         place: &ReleaseRef,
         found: &mut Diagnosis,
     ) {
@@ -372,7 +372,7 @@ impl ReleaseSnapshot {
             && i32::try_from(self.pods.len()).is_ok_and(|count| count >= wanted.sum())
     }
 
-    async fn read_reasons(&mut self, api: &dyn DynApi, client: &Client) {
+    async fn read_reasons(&mut self, api: &dyn Api, client: &Client) {
         let running = self.pods.iter().filter(|pod| {
             !has_condition(pod, "ContainersReady") && !ContainerLog::of(pod).is_empty()
         });
@@ -418,7 +418,7 @@ impl ReleaseSnapshot {
     /// skipped, because connections to them would only time out.
     pub(crate) async fn reach(
         &self,
-        api: &dyn DynApi,
+        api: &dyn Api,
         place: &ReleaseRef,
     ) -> Result<ReleaseConnectionInfo> {
         let pods = self.pods.iter().filter(|pod| self.dead_node(pod).is_none());
@@ -545,7 +545,7 @@ async fn helm(
 /// Recovers the ConfigMap with the applied values from Helm's release record, for a release whose
 /// live ConfigMap was deleted or damaged.
 async fn applied_map_from_helm(
-    api: &dyn DynApi,
+    api: &dyn Api,
     place: &ReleaseRef,
     pods: &[Pod],
 ) -> Option<ConfigMap> {

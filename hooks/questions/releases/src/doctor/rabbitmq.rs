@@ -35,7 +35,7 @@ pub(super) fn examine(seen: &ReleaseSnapshot, status: &Status, found: &mut Diagn
             .map(|(pod, _)| pod)
             .filter(|pod| seen.is_ready(pod));
         match pod {
-            Some(_) if problem.kind() == Some(ProblemKind::LoginRejected) => {
+            Some(_) if problem.kind == Some(ProblemKind::LoginRejected) => {
                 let remedy = seen.reconcile("Restore the internal user of the hook.");
                 // A rejected login of the hook's internal user is only a warning, because
                 // applications log in with their own users.
@@ -52,7 +52,7 @@ pub(super) fn examine(seen: &ReleaseSnapshot, status: &Status, found: &mut Diagn
             }
             None if found.has(FindingKind::OperationRunning) => {}
             None if matches!(
-                problem.kind(),
+                problem.kind,
                 Some(ProblemKind::Split | ProblemKind::Partitioned)
             ) =>
             {
@@ -182,7 +182,7 @@ pub(super) fn examine_queues(seen: &ReleaseSnapshot, queues: &Queues, found: &mu
         .iter()
         .filter(|problem| problem.object.starts_with("queue "))
     {
-        if problem.kind() != Some(ProblemKind::OfflineReplicas) {
+        if problem.kind != Some(ProblemKind::OfflineReplicas) {
             found.add(
                 FindingKind::QueueUnavailable,
                 problem,

@@ -161,7 +161,7 @@ pub(super) fn examine(seen: &ReleaseSnapshot, reports: &ServerReports, found: &m
         && !found.has(FindingKind::PersistenceFailing)
     {
         // Memory was already evaluated above, together with the eviction policy.
-        let is_other = |problem: &&Problem| problem.kind() != Some(ProblemKind::MemoryFull);
+        let is_other = |problem: &&Problem| problem.kind != Some(ProblemKind::MemoryFull);
         for problem in reports.topology.problems.iter().filter(is_other) {
             found.add(
                 FindingKind::TopologyProblem,
@@ -430,7 +430,7 @@ fn masters(seen: &ReleaseSnapshot, reports: &ServerReports, found: &mut Diagnosi
         }
         Some(_) => {
             for problem in reports.topology.problems.iter().filter(|problem| {
-                problem.kind() == Some(ProblemKind::NotServing) && seen.is_ready(&problem.object)
+                problem.kind == Some(ProblemKind::NotServing) && seen.is_ready(&problem.object)
             }) {
                 found.add(
                     FindingKind::QuorumLost,

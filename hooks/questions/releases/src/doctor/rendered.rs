@@ -9,7 +9,7 @@ use midships_client_kubernetes::resources::ResourceApi;
 use serde_json::{Value, json};
 
 use crate::access::{items, text};
-use crate::api::{DynApi, ReleaseRef, Result, UserFacingError, path};
+use crate::api::{Api, ReleaseRef, Result, UserFacingError, path};
 use crate::details::CLUSTER;
 
 /// The annotation in which a client-side apply, which is Argo CD's default, stores the manifest.
@@ -85,7 +85,7 @@ pub(super) fn of_live(services: &[Service]) -> Vec<Value> {
 
 /// Pairs manifests with the live objects, with one result for each kind.
 pub(super) async fn read(
-    api: &dyn DynApi,
+    api: &dyn Api,
     place: &ReleaseRef,
     manifests: Vec<Value>,
 ) -> Vec<(String, Result<Vec<RenderedObject>>)> {
@@ -106,7 +106,7 @@ pub(super) async fn read(
 }
 
 async fn read_kind(
-    api: &dyn DynApi,
+    api: &dyn Api,
     place: &ReleaseRef,
     (kind, version): (&str, &str),
     manifests: Vec<Value>,

@@ -63,7 +63,7 @@ pub(super) fn examine(seen: &ReleaseSnapshot, clusters: &Clusters, found: &mut D
                 seen.reconcile("Restore the keys in the Secret, then run the post-upgrade Job."),
             );
         } else {
-            let kind = if problem.kind() == Some(ProblemKind::BrokerUnlisted) {
+            let kind = if problem.kind == Some(ProblemKind::BrokerUnlisted) {
                 FindingKind::TopologyProblem
             } else {
                 FindingKind::ServerUnresponsive

@@ -77,7 +77,7 @@ impl<'a> Directory<'a> {
     ///
     /// # Errors
     /// When the container is not running, or the caller may not run commands in it.
-    pub async fn list(&self, api: &impl Api) -> Result<Vec<LogFile>> {
+    pub async fn list(&self, api: &dyn Api) -> Result<Vec<LogFile>> {
         let output = self.run(api, &["sh", "-c", LIST, "sh", self.path]).await?;
         let output = output.try_concat().await?;
         let output = String::from_utf8_lossy(&output);
@@ -105,7 +105,7 @@ impl<'a> Directory<'a> {
     /// error if the file is incomplete.
     pub async fn read(
         &self,
-        api: &impl Api,
+        api: &dyn Api,
         name: &str,
         lines: Option<u32>,
         redactor: Redactor,
@@ -154,7 +154,7 @@ impl<'a> Directory<'a> {
     /// Streams the standard output of a command.
     async fn run(
         &self,
-        api: &impl Api,
+        api: &dyn Api,
         command: &[&str],
     ) -> Result<BoxStream<'static, Result<Vec<u8>>>> {
         let (pod, container) = (self.pod_name(), self.container);

@@ -70,7 +70,7 @@ impl SavedLogs {
     ///
     /// # Errors
     /// When the caller may not read the ConfigMap, or it does not exist.
-    pub async fn read(api: &impl Api, place: &ReleaseRef) -> Result<Self> {
+    pub async fn read(api: &dyn Api, place: &ReleaseRef) -> Result<Self> {
         let name = format!("{}-logs", place.full_name);
         match place.resources(api).get(&name).await {
             Err(refusal) if refusal.status == 404 => Err(UserFacingError::absent(format!(

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::patterns::is_credential;
 use super::redactor::Redactor;
-use crate::api::{Api, DynApi, ReleaseRef};
+use crate::api::{Api, ReleaseRef};
 use crate::partial::{UnreadablePart, value_or_record};
 
 /// Keys of Secrets whose values are not secret, and are needed to read a log.
@@ -23,12 +23,12 @@ pub fn is_secret_key(key: &str) -> bool {
 
 /// Builds a redactor for the Secrets that a release's values and pods refer to. Also returns the
 /// resources that the caller could not read.
-pub async fn redactor(api: &impl Api, place: &ReleaseRef) -> (Redactor, Vec<UnreadablePart>) {
+pub async fn redactor(api: &dyn Api, place: &ReleaseRef) -> (Redactor, Vec<UnreadablePart>) {
     read(api, place).await
 }
 
 fn read<'a>(
-    api: &'a dyn DynApi,
+    api: &'a dyn Api,
     place: &'a ReleaseRef,
 ) -> BoxFuture<'a, (Redactor, Vec<UnreadablePart>)> {
     Box::pin(async move {

@@ -15,14 +15,14 @@ use rustls::pki_types::pem::PemObject;
 use serde_json::Value;
 use tokio::net::{TcpStream, ToSocketAddrs};
 
-use crate::api::{DynApi, resources};
+use crate::api::{Api, resources};
 
 /// The limit for a name lookup, a connection and a handshake together.
 const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Whether `addresses`, which are pod IPs of the release, can be verified to lead to its cluster.
 pub(super) async fn is_verified(
-    api: &dyn DynApi,
+    api: &dyn Api,
     desired: &DesiredRelease<Value>,
     addresses: &[SocketAddr],
 ) -> bool {
@@ -33,7 +33,7 @@ pub(super) async fn is_verified(
 /// Whether a server at `addresses` presents the release's TLS certificate. The certificate itself
 /// is compared, because one CA often issues the certificates of several clusters.
 async fn presents_release_certificate(
-    api: &dyn DynApi,
+    api: &dyn Api,
     desired: &DesiredRelease<Value>,
     addresses: &[SocketAddr],
 ) -> Option<bool> {
@@ -54,7 +54,7 @@ async fn presents_release_certificate(
 
 /// Whether this host is on the cluster's network, which is the only place where Service IPs are
 /// routed. Tests that the IP of the `kubernetes` Service leads to this cluster's API server.
-async fn is_on_cluster_network(api: &dyn DynApi, desired: &DesiredRelease<Value>) -> Option<bool> {
+async fn is_on_cluster_network(api: &dyn Api, desired: &DesiredRelease<Value>) -> Option<bool> {
     // Use the cluster's own root CA, because the kubeconfig's CA may be that of a proxy in front of
     // several clusters.
     let root: ConfigMap = resources(api, Some(&desired.namespace))

@@ -3,10 +3,12 @@
 use std::convert::Infallible;
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use http::{Request, Response};
 use k8s_openapi::ByteString;
 use kube::client::Body;
 use midships_client_kubernetes::Client;
+use midships_client_kubernetes::Transport;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use rustls::ServerConfig;
 use rustls::crypto::ring::default_provider;
@@ -108,28 +110,32 @@ impl Cluster {
     }
 }
 
-impl Api for Cluster {
-    async fn ask<T: DeserializeOwned + Send>(
-        &self,
-        _: &str,
-        request: Request<Vec<u8>>,
-    ) -> Result<T> {
-        let bytes = |text: String| json!(ByteString(text.into_bytes()));
-        let object: Value = match request.uri().path() {
-            "/api/v1/namespaces/shop/configmaps/kube-root-ca.crt" => {
-                json!({"data": {"ca.crt": self.authority.pem()}})
-            }
-            "/api/v1/namespaces/default/services/kubernetes" => {
-                json!({"spec": {"clusterIP": "127.0.0.1", "ports": [{"port": self.service_port}]}})
-            }
-            "/api/v1/namespaces/shop/secrets/r-tls" => json!({"data": {
-                "ca.crt": bytes(self.authority.pem()), "tls.crt": bytes(self.certificate.clone().unwrap()),
-            }}),
-            other => panic!("unexpected request: {other}"),
-        };
-        Ok(from_value(object).unwrap())
+impl Transport<UserFacingError> for Cluster {
+    fn send<'a>(
+        &'a self,
+        _: &'a str,
+        request: http::Request<Vec<u8>>,
+    ) -> BoxFuture<'a, Result<Vec<u8>>> {
+        Box::pin(async move {
+            let bytes = |text: String| json!(ByteString(text.into_bytes()));
+            let object: Value = match request.uri().path() {
+                "/api/v1/namespaces/shop/configmaps/kube-root-ca.crt" => {
+                    json!({"data": {"ca.crt": self.authority.pem()}})
+                }
+                "/api/v1/namespaces/default/services/kubernetes" => {
+                    json!({"spec": {"clusterIP": "127.0.0.1", "ports": [{"port": self.service_port}]}})
+                }
+                "/api/v1/namespaces/shop/secrets/r-tls" => json!({"data": {
+                    "ca.crt": bytes(self.authority.pem()), "tls.crt": bytes(self.certificate.clone().unwrap()),
+                }}),
+                other => panic!("unexpected request: {other}"),
+            };
+            Ok(object.to_string().into_bytes())
+        })
     }
+}
 
+impl Api for Cluster {
     fn client(&self, namespace: &str) -> Option<Client> {
         let status = self.status;
         let service = tower::service_fn(move |_: Request<Body>| async move {

@@ -7,7 +7,7 @@ use midships_model::redis::cluster_standby::{
     ProblemCause, STATUS, StandbyProblem, StandbyStatus, StopResponse,
 };
 use midships_model::redis::other_site::{self, ReplayCoverage, SiteStatus};
-use midships_operations_redis::cluster_standby::SiteCommand;
+use midships_operations_redis::Command;
 use midships_operations_redis::{Answer, Query};
 
 use super::simulator::{Site, TICK};
@@ -239,7 +239,7 @@ impl Pair {
 impl Simulation for Pair {
     type Query = Query;
     type Answer = Answer;
-    type Command = SiteCommand;
+    type Command = Command;
 
     fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, RequestFailure> {
         self.advance(now);
@@ -247,17 +247,17 @@ impl Simulation for Pair {
         site.ask(site.now, query)
     }
 
-    fn perform(&mut self, now: Moment, command: &SiteCommand) -> Result<(), CommandFault> {
+    fn perform(&mut self, now: Moment, command: &Command) -> Result<(), CommandFault> {
         self.advance(now);
         let site = &mut self.sites[self.active];
         site.perform(site.now, command)
     }
 
-    fn requests(&self, command: &SiteCommand) -> usize {
+    fn requests(&self, command: &Command) -> usize {
         self.sites[self.active].requests(command)
     }
 
-    fn perform_partly(&mut self, now: Moment, command: &SiteCommand, requests: usize) {
+    fn perform_partly(&mut self, now: Moment, command: &Command, requests: usize) {
         self.advance(now);
         let site = &mut self.sites[self.active];
         site.perform_partly(site.now, command, requests);

@@ -14,7 +14,6 @@ use midships_model::redis::cluster_standby::{
     StandbyStatus, StopResponse,
 };
 use midships_model::redis::other_site::SiteStatus;
-use midships_operations_redis::cluster_standby::SiteCommand;
 use midships_operations_redis::{Answer, Command, DesiredRelease, Query, layout};
 
 pub(crate) const CHAIN: &str = "20260131T020000Z-0013fa";
@@ -257,8 +256,8 @@ impl Site {
         Ok(())
     }
 
-    fn give(&mut self, command: &SiteCommand, is_whole: bool) -> Result<(), CommandFault> {
-        let SiteCommand::Order {
+    fn give(&mut self, command: &Command, is_whole: bool) -> Result<(), CommandFault> {
+        let Command::Order {
             address,
             run_id,
             order,
@@ -599,7 +598,7 @@ impl Site {
 impl Simulation for Site {
     type Query = Query;
     type Answer = Answer;
-    type Command = SiteCommand;
+    type Command = Command;
 
     fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, RequestFailure> {
         self.advance(now);
@@ -626,18 +625,18 @@ impl Simulation for Site {
         })
     }
 
-    fn perform(&mut self, now: Moment, command: &SiteCommand) -> Result<(), CommandFault> {
+    fn perform(&mut self, now: Moment, command: &Command) -> Result<(), CommandFault> {
         self.advance(now);
         match command {
-            SiteCommand::Record { entries, .. } => {
+            Command::Record { entries, .. } => {
                 for (key, value) in entries {
                     self.state.remove(key);
                     self.state
                         .extend(value.clone().map(|value| (key.clone(), value)));
                 }
             }
-            SiteCommand::Order { .. } => self.give(command, true)?,
-            SiteCommand::Usual(Command::Redis { address, request }) => {
+            Command::Order { .. } => self.give(command, true)?,
+            Command::Redis { address, request } => {
                 let index = self.find(address).map_err(CommandFault::Declined)?;
                 match request {
                     Request::Configure { value, .. } => {
@@ -670,10 +669,10 @@ impl Simulation for Site {
     }
 
     /// An order is stored first, and then the server is shut down.
-    fn requests(&self, command: &SiteCommand) -> usize {
+    fn requests(&self, command: &Command) -> usize {
         1 + usize::from(matches!(
             command,
-            SiteCommand::Order {
+            Command::Order {
                 order: RoleChangeCommand::Demote
                     | RoleChangeCommand::Promote
                     | RoleChangeCommand::Join,
@@ -682,7 +681,7 @@ impl Simulation for Site {
         ))
     }
 
-    fn perform_partly(&mut self, now: Moment, command: &SiteCommand, _: usize) {
+    fn perform_partly(&mut self, now: Moment, command: &Command, _: usize) {
         self.advance(now);
         drop(self.give(command, false));
     }

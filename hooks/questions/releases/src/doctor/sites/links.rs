@@ -7,7 +7,7 @@ use midships_model::view::ReleaseValues;
 use serde_json::Value;
 
 use super::site::Site;
-use crate::api::{DynApi, ReleaseRef, Result};
+use crate::api::{Api, ReleaseRef, Result};
 use crate::doctor::finding::Diagnosis;
 use crate::doctor::observation::ReleaseSnapshot;
 
@@ -29,7 +29,7 @@ pub(in crate::doctor) struct LinkDiscovery {
 
 /// A running release whose Helm values suggest a connection to another site.
 pub(super) struct LinkedRelease<'a> {
-    pub api: &'a dyn DynApi,
+    pub api: &'a dyn Api,
     pub place: ReleaseRef,
     pub observed: ReleaseSnapshot,
     /// The diagnosis so far, which lists the objects that could not be read.

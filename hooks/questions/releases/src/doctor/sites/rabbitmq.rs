@@ -9,7 +9,7 @@ use super::addresses::amqp_peer;
 use super::links::{LinkDiscovery, LinkedRelease};
 use super::site::{LinkKind, RemoteAddress, RemoteConsumer, Site};
 use crate::access::{items, text};
-use crate::api::{DynApi, Result, UserFacingError, resources};
+use crate::api::{Api, Result, UserFacingError, resources};
 use crate::families;
 
 pub(in crate::doctor) const LINKS: LinkDiscovery = LinkDiscovery {
@@ -33,7 +33,7 @@ fn describe(desired: &DesiredRelease<Value>, site: &mut Site) {
 
 /// The servers in the URIs of the declared upstreams and shovels.
 async fn peers(
-    api: &dyn DynApi,
+    api: &dyn Api,
     namespace: &str,
     values: ReleaseValues<'_>,
 ) -> Result<Vec<RemoteAddress>> {

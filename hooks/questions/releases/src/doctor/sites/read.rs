@@ -14,7 +14,7 @@ use serde_json::Value;
 use super::addresses::of_services;
 use super::links::{LinkDiscovery, LinkedRelease, is_exposed};
 use super::site::{FLAGS, Site};
-use crate::api::{Api, DynApi, ReleaseRef, Result, UserFacingError, resources};
+use crate::api::{Api, ReleaseRef, Result, UserFacingError, resources};
 use crate::details::CLUSTER;
 use crate::doctor::examiners;
 use crate::doctor::finding::Diagnosis;
@@ -38,11 +38,11 @@ pub struct ClusterSites {
 
 /// Finds the `releases` that may be linked to other sites, and queries their servers. The future is
 /// not `Send`.
-pub async fn survey(api: &impl Api, releases: &[Release]) -> ClusterSites {
+pub async fn survey(api: &dyn Api, releases: &[Release]) -> ClusterSites {
     read(api, releases).await
 }
 
-fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, ClusterSites> {
+fn read<'a>(api: &'a dyn Api, releases: &'a [Release]) -> LocalBoxFuture<'a, ClusterSites> {
     Box::pin(async move {
         let mut unknown = Vec::new();
         let releases = with_values(api, releases, &mut unknown).await.into_iter();
@@ -101,7 +101,7 @@ fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, 
 
 /// Returns the IP addresses of all nodes, or none if the caller may not list nodes, as is usual.
 /// The nodes of a release's own pods are added later.
-async fn node_addresses(api: &dyn DynApi) -> Vec<String> {
+async fn node_addresses(api: &dyn Api) -> Vec<String> {
     let nodes = resources::<Node>(api, None)
         .list("")
         .await
@@ -139,7 +139,7 @@ fn describe(
 
 /// Adds the information from the release's Kubernetes objects and servers to a site.
 async fn query(
-    api: &dyn DynApi,
+    api: &dyn Api,
     links: &LinkDiscovery,
     site: &mut Site,
     nodes: &mut Vec<String>,
