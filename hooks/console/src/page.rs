@@ -36,7 +36,7 @@ pub(crate) fn render(prefix: &str, mode: &str) -> Result<Response> {
     SystemRandom::new()
         .fill(&mut random)
         .map_err(ProblemDetails::bug)?;
-    let nonce = midships_engine::journal::hexadecimal(&random);
+    let nonce = hex::encode(random);
     let policy = format!(
         "default-src 'none'; script-src 'nonce-{nonce}'; style-src 'nonce-{nonce}'; connect-src 'self'; img-src 'self' data:; \
          base-uri 'self'; form-action 'none'; frame-ancestors 'none'"

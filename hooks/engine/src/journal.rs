@@ -34,4 +34,4 @@ pub use limits::{CAPACITY, FORMAT};
 pub use plan::{Plan, PlannedStep};
 pub use record::TaskRecord;
 pub use state::{Entry, Event, PlanState};
-pub use text::{hash, hexadecimal};
+pub use text::hash;

@@ -15,7 +15,7 @@ use midships_backup::continuous::{LogChain, RecordingDirectory, shown};
 use midships_backup::manifest::Manifest;
 use midships_backup::store::Store;
 use midships_client_kubernetes::Transport;
-use midships_engine::journal::{Journal, hexadecimal};
+use midships_engine::journal::Journal;
 use midships_engine::step::Step;
 use midships_engine::world::StoredJournal;
 use midships_model::desired::DesiredRelease;
@@ -385,7 +385,7 @@ fn checksum(path: &Path) -> String {
             .collect();
         bytes = parts.join(KEY).into_bytes();
     }
-    hexadecimal(digest(&SHA256, &bytes).as_ref())
+    hex::encode(digest(&SHA256, &bytes).as_ref())
 }
 
 /// `STORE.download.json` has the checksums of the files that the released binary wrote, by time and path.

@@ -7,8 +7,6 @@ use std::path::Path;
 /// The default input limit in MiB. Helm cannot store a release anywhere near this size.
 pub(crate) const LIMIT_MIB: u64 = 64;
 
-const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
-
 /// Reads a file, or standard input for `-`, stopping as soon as it exceeds the limit.
 ///
 /// # Errors
@@ -31,20 +29,12 @@ pub(crate) fn read(path: &Path, limit_mib: u64) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// The heading that `helm get values` prints without `-o yaml`, if the input starts with it.
-pub(crate) fn helm_heading(bytes: &[u8]) -> Option<&'static str> {
-    let text = bytes.strip_prefix(BYTE_ORDER_MARK).unwrap_or(bytes);
-    let first = text.split(|&byte| byte == b'\n').next()?.trim_ascii_end();
-    let mut headings = ["USER-SUPPLIED VALUES:", "COMPUTED VALUES:"].into_iter();
-    headings.find(|heading| heading.as_bytes() == first)
-}
-
-/// Comments out the heading that `helm get values` prints, which keeps line numbers intact.
-pub(crate) fn without_helm_heading(mut bytes: Vec<u8>) -> Vec<u8> {
-    if helm_heading(&bytes).is_some() {
-        let text = bytes.strip_prefix(BYTE_ORDER_MARK).unwrap_or(&bytes);
-        let start = bytes.len() - text.len();
-        bytes.insert(start, b'#');
-    }
-    bytes
+/// Comments out the heading that `helm get values` prints without `-o yaml`, which keeps line numbers intact. Returns the heading.
+pub(crate) fn hide_helm_heading(text: &mut String) -> Option<&'static str> {
+    let first = text.lines().next()?.trim_ascii_end();
+    let heading = ["USER-SUPPLIED VALUES:", "COMPUTED VALUES:"]
+        .into_iter()
+        .find(|it| *it == first)?;
+    text.insert(0, '#');
+    Some(heading)
 }

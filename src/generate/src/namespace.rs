@@ -43,11 +43,7 @@ impl<'a> TemplateNamespace<'a> {
         }
         let mut prefix = format!("{chart}@{version}");
         if is_variant {
-            prefix.push('-');
-            for byte in digest.finalize().iter().take(4) {
-                // Writing to a String cannot fail.
-                let _ = write!(prefix, "{byte:02x}");
-            }
+            prefix = format!("{prefix}-{}", hex::encode(&digest.finalize()[..4]));
         }
         Self {
             base,

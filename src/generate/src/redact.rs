@@ -260,7 +260,6 @@ pub fn has_secret(path: &str, value: &Value) -> bool {
 
 /// Removes the secrets that findings quote from `text`, their source. A suggestion is dropped instead, because tools apply it.
 pub fn mask_findings(findings: &mut [Finding], text: &str) {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let all = if findings.is_empty() {
         Vec::new()
     } else {

@@ -20,7 +20,7 @@ const LONGEST_LABEL: usize = 60;
 pub fn render(findings: &[Finding], text: &str, file: &str, is_coloured: bool) -> String {
     let mut findings = findings.to_vec();
     redact::mask_findings(&mut findings, text);
-    let text = &redact::source(text.strip_prefix('\u{feff}').unwrap_or(text));
+    let text = &redact::source(text);
     let renderer = if is_coloured {
         Renderer::styled()
     } else {

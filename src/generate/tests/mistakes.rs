@@ -11,7 +11,7 @@ use midships_generate::{
     CHECKS, ChartModel, CheckReport, Finding, HelmRelease, decode, forbidden_changes, models,
     render, report_schema, validate, without_effect,
 };
-use midships_model::rules::RuleText;
+use midships_model::rules::Rule;
 
 const DOCUMENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs");
 
@@ -21,7 +21,7 @@ fn findings(mistake: &Mistake) -> Vec<Finding> {
         namespace: "shop".to_owned(),
     };
     match decode(mistake.values) {
-        Ok(text) => {
+        (ref text, None) => {
             let mut findings = validate("rocketmq", text, Some(&release)).unwrap();
             if let Some(before) = mistake.before {
                 findings.extend(forbidden_changes("rocketmq", before, text).unwrap());
@@ -29,7 +29,7 @@ fn findings(mistake: &Mistake) -> Vec<Finding> {
             findings.extend(without_effect("rocketmq", text).unwrap());
             findings
         }
-        Err(finding) => vec![*finding],
+        (_, Some(finding)) => vec![finding],
     }
 }
 
@@ -62,7 +62,7 @@ fn a_check_names_rule_path_line_and_what_is_allowed() {
             .find(|finding| finding.rule == mistake.rule)
             .and_then(|finding| finding.suggestion.as_ref());
         if let Some(suggestion) = suggestion {
-            let mut text = decode(mistake.values).unwrap().to_owned();
+            let mut text = decode(mistake.values).0;
             let place = suggestion.place;
             text.replace_range(place.start..place.end, &suggestion.text);
             let after = validate("rocketmq", &text, None).unwrap();
@@ -218,7 +218,7 @@ fn rules_page() -> String {
 }
 
 /// A table in which charts that share a rule share its row.
-fn rule_table(rules_of: fn(&ChartModel) -> Vec<RuleText>) -> String {
+fn rule_table(rules_of: fn(&ChartModel) -> Vec<Rule>) -> String {
     let mut rows = BTreeMap::<_, Vec<_>>::new();
     for model in models() {
         for rule in rules_of(model) {

@@ -5,11 +5,11 @@ use std::cell::Cell;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use granit_parser::ScalarStyle;
+use midships_yaml::ScalarStyle;
 use snafu::{OptionExt, Snafu, ensure};
 
-use crate::document::{Document, MERGE, MOST_LEVELS, Node, NodeContent, NodeId, TagKind};
-use crate::scalar;
+use midships_yaml::document::{Document, MERGE, MOST_LEVELS, Node, NodeContent, NodeId, TagKind};
+use midships_yaml::scalar;
 
 /// The size limit of a document with its aliases expanded. Kubernetes accepts objects of less than
 /// a tenth of this size.
@@ -269,7 +269,7 @@ mod tests {
     use std::fmt::Write;
 
     use super::*;
-    use crate::document::DocumentReader;
+    use midships_yaml::document::DocumentReader;
 
     fn anew(text: &str) -> Result<String, String> {
         let document = DocumentReader::new(text).next_document().unwrap().unwrap();

@@ -3,12 +3,12 @@
 use serde_json::{Map, Value, json};
 
 use crate::deny::RuleFailure;
-use crate::document::{Document, NodeId};
 use crate::edit::{DocumentEditor, UneditableLayout};
 use crate::image::ImageReference;
 use crate::lock::ImageLockFile;
 use crate::object::{Object, SelectorAttributes};
 use crate::policy::{Policy, Selector, UnlockedImagePolicy};
+use midships_yaml::document::{Document, NodeId};
 
 /// The annotation that stops Helm from deleting an object.
 const KEEP: (&str, &str) = ("helm.sh/resource-policy", "keep");

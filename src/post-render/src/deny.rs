@@ -4,11 +4,11 @@ use std::fmt;
 
 use serde_json::Value;
 
-use crate::document::{Document, NodeId};
 use crate::field::FieldPath;
 use crate::image::ImageReference;
 use crate::object::Object;
 use crate::policy::{DenyRule, FieldCheck, ImageCheck, Policy};
+use midships_yaml::document::{Document, NodeId};
 
 /// One way in which an object breaks a rule. It becomes a [`Violation`] once the object's position
 /// in the manifest stream is added.

@@ -1,10 +1,10 @@
 //! Turns changes to a document's nodes into text edits, which preserve the surrounding formatting.
 
-use granit_parser::ScalarStyle;
+use midships_yaml::ScalarStyle;
 use serde_json::{Map, Value};
 
-use crate::document::{Document, Node, NodeContent, NodeId, TagKind};
-use crate::scalar;
+use midships_yaml::document::{Document, Node, NodeContent, NodeId, TagKind};
+use midships_yaml::scalar;
 
 /// A replacement of a byte range. An empty range is an insertion.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -363,7 +363,7 @@ fn write_indent(indent: usize, output: &mut String) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::document::DocumentReader;
+    use midships_yaml::document::DocumentReader;
     use serde_json::json;
 
     fn merged(text: &str, patch: &Value) -> Result<String, UneditableLayout> {

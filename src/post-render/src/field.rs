@@ -1,7 +1,7 @@
 //! Field paths such as `spec.ports[*].nodePort`: parsing them, and resolving them in an object.
 
-use crate::document::{Document, NodeId};
 use crate::object::{Object, join_path};
+use midships_yaml::document::{Document, NodeId};
 
 /// One segment of a field path.
 #[derive(Clone, Debug, Eq, PartialEq)]

@@ -18,7 +18,6 @@ mod canonical;
 mod change;
 mod deny;
 mod dialect;
-mod document;
 mod edit;
 mod field;
 mod image;
@@ -27,9 +26,7 @@ mod lock;
 mod object;
 mod pattern;
 mod policy;
-mod scalar;
 mod schema;
-mod simple;
 mod stream;
 mod unchecked;
 #[cfg(test)]

@@ -1,8 +1,8 @@
 //! Finds the Kubernetes objects in a document, including the items of a `List`, and their pod specs
 //! and containers.
 
-use crate::document::{Document, NodeId};
-use crate::scalar;
+use midships_yaml::document::{Document, NodeId};
+use midships_yaml::scalar;
 
 /// The lists of containers in a pod's spec.
 const CONTAINER_LISTS: [&str; 3] = ["initContainers", "containers", "ephemeralContainers"];

@@ -8,7 +8,7 @@ mod split;
 
 use std::thread;
 
-use granit_parser::ScanError;
+use midships_yaml::ScanError;
 
 use self::assembly::{OutputBuilder, RenderedPart};
 use self::position::{DocumentRange, end_of, error_at, syntax_error, template_path};
@@ -18,12 +18,12 @@ use crate::canonical::{self, MergePrecedence};
 use crate::change::change;
 use crate::deny::{RuleFailure, Violation, evaluate_rules};
 use crate::dialect;
-use crate::document::{Document, DocumentReader};
 use crate::edit::{DocumentEditor, Edit, UneditableLayout, apply};
 use crate::lock::ImageLockFile;
 use crate::object::{Object, objects};
 use crate::policy::Policy;
-use crate::{simple, unchecked, warnings};
+use crate::{unchecked, warnings};
+use midships_yaml::document::{Document, DocumentReader};
 
 /// Applies a [`Policy`] to streams of rendered manifests.
 #[derive(Clone, Debug)]
@@ -127,45 +127,18 @@ impl PostRenderer {
     /// Document and line numbers in the result are relative to that part.
     fn render_part(&self, text: &str) -> Result<RenderedPart, DocumentError> {
         let mut all = OutputBuilder::new(text);
-        let mut spare = Document::default();
         for chunk in chunks(text) {
-            let mut document = Document::reusing(spare);
-            let result = if simple::read(chunk, &mut document).is_some() {
-                self.render_parsed(chunk, &document)
-            } else {
-                self.render_with_full_parser(chunk).or_else(|fault| {
-                    self.render_with_full_parser(&dialect::standardize(chunk).ok_or(fault)?)
-                })
-            };
+            let result = self
+                .render_documents(chunk)
+                .or_else(|fault| self.render_documents(&dialect::standardize(chunk).ok_or(fault)?));
             let result = result.map_err(|fault| all.to_absolute_position(fault))?;
             all.add(chunk, result);
-            spare = document;
         }
         Ok(all.finish())
     }
 
-    /// Processes a single document that the fast reader has parsed.
-    fn render_parsed(
-        &self,
-        text: &str,
-        document: &Document<'_>,
-    ) -> Result<RenderedPart, DocumentError> {
-        let mut edits = Vec::new();
-        let mut violations = Vec::new();
-        if !self.has_no_effect() {
-            let place = DocumentRange {
-                text,
-                begin: 0,
-                end: end_of(document, 0),
-                number: 1,
-            };
-            violations = self.violations(&place, document, &mut edits)?;
-        }
-        Ok(RenderedPart::new(text, 1, edits, violations))
-    }
-
-    /// Processes all documents of a text with the full YAML parser.
-    fn render_with_full_parser(&self, text: &str) -> Result<RenderedPart, DocumentError> {
+    /// Processes all documents of a text.
+    fn render_documents(&self, text: &str) -> Result<RenderedPart, DocumentError> {
         let mut reader = DocumentReader::new(text);
         let mut edits = Vec::new();
         let mut violations = Vec::new();
@@ -187,7 +160,6 @@ impl PostRenderer {
                 violations.extend(self.violations(&place, &document, &mut edits)?);
             }
             begin = end;
-            reader.recycle(document);
         }
         if !self.has_no_effect()
             && let Some((offset, character)) = dialect::hidden_line_break(text)

@@ -3,10 +3,10 @@
 use serde_json::Value;
 
 use crate::deny::{image_faults, places};
-use crate::document::{Document, DocumentReader};
 use crate::object::{Object, objects};
 use crate::policy::{DenyRule, Policy};
-use crate::simple;
+use midships_yaml::document::{Document, DocumentReader};
+
 use crate::warnings::has_custom_kind;
 
 /// Returns one warning for each value that passes a deny rule although the rule was probably meant
@@ -45,15 +45,10 @@ pub(crate) fn of<'a>(
         }
     };
     for chunk in candidates {
-        let mut document = Document::default();
-        if simple::read(chunk, &mut document).is_some() {
+        // Ignore syntax errors here, because rendering reports them.
+        let mut reader = DocumentReader::new(chunk);
+        while let Ok(Some(document)) = reader.next_document() {
             inspect(&document);
-        } else {
-            // Ignore syntax errors here, because rendering reports them.
-            let mut reader = DocumentReader::new(chunk);
-            while let Ok(Some(document)) = reader.next_document() {
-                inspect(&document);
-            }
         }
     }
     warnings

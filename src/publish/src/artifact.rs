@@ -51,14 +51,7 @@ impl Blob {
 
 /// Computes the OCI digest of the bytes: `sha256:` and the hash in hexadecimal.
 pub(crate) fn digest(bytes: &[u8]) -> String {
-    use std::fmt::Write;
-
-    let mut text = "sha256:".to_owned();
-    for byte in Sha256::digest(bytes) {
-        // Writing into a String cannot fail.
-        let _infallible = write!(text, "{byte:02x}");
-    }
-    text
+    format!("sha256:{}", hex::encode(Sha256::digest(bytes)))
 }
 
 /// The content of one registry tag: a packaged chart, an image, an image index, or signatures.

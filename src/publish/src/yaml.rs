@@ -1,5 +1,6 @@
 //! YAML parsing and serialization. No other module of this crate uses the YAML library directly.
 
+use midships_yaml::scalar::quoted;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
@@ -40,7 +41,7 @@ fn write(text: &mut String, value: &Value, depth: usize) {
                 text.push_str(&if is_plain(key) {
                     key.clone()
                 } else {
-                    quote(key)
+                    quoted(key)
                 });
                 text.push(':');
                 let has_lines = match value {
@@ -67,7 +68,7 @@ fn write(text: &mut String, value: &Value, depth: usize) {
             }
         }
         Value::String(content) => {
-            text.push_str(&quote(content));
+            text.push_str(&quoted(content));
             text.push('\n');
         }
         other => {
@@ -87,23 +88,6 @@ fn is_plain(key: &str) -> bool {
 
 fn indent(text: &mut String, depth: usize) {
     text.push_str(&"  ".repeat(depth));
-}
-
-/// Formats a double-quoted string that is valid in both JSON and YAML.
-fn quote(content: &str) -> String {
-    use std::fmt::Write;
-
-    let mut quoted = String::new();
-    for letter in Value::from(content).to_string().chars() {
-        // JSON allows these characters unescaped, but YAML does not.
-        if letter.is_control() || matches!(letter, '\u{feff}' | '\u{2028}' | '\u{2029}') {
-            // Writing into a String cannot fail.
-            let _infallible = write!(quoted, "\\u{:04x}", u32::from(letter));
-        } else {
-            quoted.push(letter);
-        }
-    }
-    quoted
 }
 
 #[cfg(test)]

@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use midships_backup::Result;
 use midships_client_redis::{Client, Credentials, InfoFields};
-use midships_engine::journal::hexadecimal;
 use midships_engine::step::Problem;
 use ring::rand::{SecureRandom, SystemRandom};
 use secrecy::{ExposeSecret, SecretString};
@@ -80,7 +79,7 @@ pub(crate) fn random_word() -> io::Result<String> {
     SystemRandom::new()
         .fill(&mut random)
         .map_err(|_| io::Error::other("no random numbers"))?;
-    Ok(hexadecimal(&random))
+    Ok(hex::encode(random))
 }
 
 impl Connection {

@@ -6,7 +6,6 @@
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
-use midships_engine::journal::hexadecimal;
 use midships_engine::task::TaskHandle;
 use ring::digest::{SHA256, digest};
 
@@ -27,7 +26,7 @@ pub(crate) fn is_closed(connection: &mut Connection) -> Result<bool> {
 pub(crate) fn pass(connection: &mut Connection) -> Result<()> {
     if is_closed(connection)? {
         let password = random_word().map_err(|error| connection.problem(error))?;
-        let hash = hexadecimal(digest(&SHA256, password.as_bytes()).as_ref());
+        let hash = hex::encode(digest(&SHA256, password.as_bytes()).as_ref());
         connection.call(&["ACL", "SETUSER", USER, &format!("#{hash}")])?;
         connection.call(&["AUTH", USER, &password])?;
         connection.call(&["ACL", "SETUSER", USER, &format!("!{hash}")])?;

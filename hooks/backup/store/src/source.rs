@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::sync::{Arc, OnceLock};
 
-use midships_engine::journal::hexadecimal;
 use midships_engine::step::Problem;
 use midships_engine::task::TaskHandle;
 use ring::digest::{Context, SHA256};
@@ -227,7 +226,7 @@ impl RestoreSource {
         }
         if stored
             .digest
-            .is_some_and(|it| hexadecimal(it.finish().as_ref()) != object.sha256)
+            .is_some_and(|it| hex::encode(it.finish().as_ref()) != object.sha256)
         {
             return Err(damaged(
                 self.directory.child(&object.file),

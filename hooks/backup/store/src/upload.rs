@@ -3,7 +3,6 @@
 use std::io::{self, Write};
 use std::time::{Duration, Instant};
 
-use midships_engine::journal::hexadecimal;
 use midships_engine::task::TaskHandle;
 use object_store::path::Path;
 use object_store::{MultipartUpload, ObjectStoreExt};
@@ -104,7 +103,7 @@ impl Upload {
             .block_on(self.send_rest(control))?;
         Ok((
             self.size,
-            hexadecimal(self.digest.clone().finish().as_ref()),
+            hex::encode(self.digest.clone().finish().as_ref()),
         ))
     }
 

@@ -439,23 +439,9 @@ impl From<core::PersistentVolumeClaim> for Pvc {
 
 /// Parses a Kubernetes quantity, such as `2Gi`, `1500M` or `1073741824`, into bytes.
 fn bytes(quantity: &str) -> Option<u64> {
-    const UNITS: [(&str, u64); 10] = [
-        ("Ki", 1 << 10),
-        ("Mi", 1 << 20),
-        ("Gi", 1 << 30),
-        ("Ti", 1 << 40),
-        ("Pi", 1 << 50),
-        ("k", 1_000),
-        ("M", 1_000_000),
-        ("G", 1_000_000_000),
-        ("T", 1_000_000_000_000),
-        ("P", 1_000_000_000_000_000),
-    ];
-    let unit = UNITS.iter().find(|(unit, _)| quantity.ends_with(unit));
-    let (number, factor) = unit.map_or((quantity, 1), |(unit, factor)| {
-        (quantity.trim_end_matches(unit), *factor)
-    });
-    number.parse::<u64>().ok()?.checked_mul(factor)
+    (midships_model::fields::quantity::thousandths(quantity)? / 1000)
+        .try_into()
+        .ok()
 }
 
 impl From<core::ConfigMap> for ConfigMap {

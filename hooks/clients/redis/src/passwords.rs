@@ -199,12 +199,7 @@ fn text(value: &Value) -> Option<String> {
 
 /// The SHA-256 of a password in hexadecimal, as ACLs store it.
 fn digest(password: &SecretString) -> String {
-    let digest = Sha256::digest(password.expose_secret().as_bytes());
-    digest.iter().fold(String::new(), |mut text, byte| {
-        // Writing to a `String` cannot fail.
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
+    hex::encode(Sha256::digest(password.expose_secret().as_bytes()))
 }
 
 #[cfg(test)]

@@ -222,10 +222,8 @@ fn read_one(bytes: &[u8]) -> Option<StoredMessage> {
         let (name, value) = property.split_once(NAME_END)?;
         Some((name.to_owned(), value.to_owned()))
     });
-    let mut offset_id = String::new();
-    for byte in record.broker.iter().chain(&record.log_offset.to_be_bytes()) {
-        let _ = write!(offset_id, "{byte:02X}");
-    }
+    let offset_id =
+        hex::encode_upper(record.broker) + &hex::encode_upper(record.log_offset.to_be_bytes());
     Some(StoredMessage {
         topic: record.topic.into_owned(),
         queue: record.queue,

@@ -82,12 +82,12 @@ impl RecordedFrame {
         let (header, body) = rest.split_at_checked(length).context(NotAFrameSnafu)?;
         let header = match format {
             0 => Header::Json(text(header).context(NotTextSnafu)?),
-            1 => Header::Binary(to_hexadecimal(header)),
+            1 => Header::Binary(hex::encode(header)),
             _ => return NotAFrameSnafu.fail(),
         };
         let body = text(body).map_or_else(
             || Body::Binary {
-                binary: to_hexadecimal(body),
+                binary: hex::encode(body),
             },
             Body::Text,
         );
@@ -101,11 +101,11 @@ impl RecordedFrame {
     pub fn to_bytes(&self) -> Result<Vec<u8>, Error> {
         let (format, header) = match &self.header {
             Header::Json(text) => (0, text.clone().into_bytes()),
-            Header::Binary(digits) => (1, from_hexadecimal(digits).context(DigitsSnafu)?),
+            Header::Binary(digits) => (1, hex::decode(digits).ok().context(DigitsSnafu)?),
         };
         let body = match &self.body {
             Body::Text(text) => text.clone().into_bytes(),
-            Body::Binary { binary } => from_hexadecimal(binary).context(DigitsSnafu)?,
+            Body::Binary { binary } => hex::decode(binary).ok().context(DigitsSnafu)?,
         };
         let total = u32::try_from(4 + header.len() + body.len())
             .ok()
@@ -118,30 +118,6 @@ impl RecordedFrame {
         bytes.extend(body);
         Ok(bytes)
     }
-}
-
-fn to_hexadecimal(bytes: &[u8]) -> String {
-    let digit = |value: u8| char::from_digit(u32::from(value), 16).unwrap_or('0');
-    bytes
-        .iter()
-        .flat_map(|byte| [digit(byte >> 4), digit(byte & 0xf)])
-        .collect()
-}
-
-fn from_hexadecimal(digits: &str) -> Option<Vec<u8>> {
-    let (pairs, rest) = digits.as_bytes().as_chunks::<2>();
-    if !rest.is_empty() {
-        return None;
-    }
-    let digit = |byte: u8| {
-        char::from(byte)
-            .to_digit(16)
-            .and_then(|digit| u8::try_from(digit).ok())
-    };
-    pairs
-        .iter()
-        .map(|[high, low]| Some(digit(*high)? << 4 | digit(*low)?))
-        .collect()
 }
 
 #[cfg(test)]

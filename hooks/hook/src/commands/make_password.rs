@@ -3,7 +3,6 @@
 use clap::Args;
 use k8s_openapi::api::rbac::v1::RoleBinding;
 use midships_client_kubernetes::Client;
-use midships_engine::journal::hexadecimal;
 use midships_model::input::INIT_PASSWORD;
 use midships_model::redis::authentication::PASSWORD_KEY;
 use ring::rand::{SecureRandom, SystemRandom};
@@ -76,7 +75,7 @@ fn random() -> Result<SecretString, String> {
     SystemRandom::new().fill(&mut bytes).map_err(|_| {
         "cannot generate a password: the system random number generator failed".to_owned()
     })?;
-    Ok(hexadecimal(&bytes).into())
+    Ok(hex::encode(bytes).into())
 }
 
 #[cfg(test)]

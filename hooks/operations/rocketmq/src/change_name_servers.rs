@@ -17,7 +17,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_kubernetes::{self as kubernetes, DataVolume};
 use midships_client_rocketmq::Request;
-use midships_engine::journal::hexadecimal;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{
     Limits, Operation, OperationIdentity, PlanningOutcome, Problem, Responses,
@@ -102,7 +101,7 @@ impl Operation for ChangeNameServers {
                     add(&broker.address);
                     add(&broker.name);
                 }
-                hexadecimal(&hash.finalize())
+                hex::encode(hash.finalize())
             },
             limits: {
                 let seconds = match self.phase {

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use midships_client_kubernetes::StatefulSet;
 use midships_client_kubernetes::pinning::{MisplacedPodPolicy, NodePinningPolicy};
 use midships_client_rocketmq::{ClusterInfo, MasterElectionState};
-use midships_engine::journal::hexadecimal;
 use midships_model::desired;
 use midships_model::fields::{Storage, StorageMode};
 use midships_model::rocketmq::names::{BrokerRole, ReleaseObjectNames};
@@ -486,7 +485,7 @@ impl DesiredRelease {
 
 /// A digest of a release's names, templates and values.
 fn digest(file: &desired::DesiredRelease<Values>) -> String {
-    hexadecimal(&Sha256::digest(file.fingerprint_json().unwrap_or_default()))
+    hex::encode(Sha256::digest(file.fingerprint_json().unwrap_or_default()))
 }
 
 /// The policy that keeps a StatefulSet's pods on the nodes that hold their data, or `None` unless

@@ -18,9 +18,3 @@ pub enum ProblemKind {
     /// A Redis server is close to `maxmemory`.
     MemoryFull,
 }
-
-impl fmt::Display for ProblemKind {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(self.words())
-    }
-}

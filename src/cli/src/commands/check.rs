@@ -26,7 +26,9 @@ const FLAGS: &str = "--set";
 /// A values file and the findings located in it.
 struct CheckedFile {
     name: String,
-    bytes: Vec<u8>,
+    text: String,
+    /// Why the file is not text.
+    invalid: Option<Finding>,
     findings: Vec<Finding>,
 }
 
@@ -34,7 +36,8 @@ impl CheckedFile {
     /// Reads a file. The heading of `helm get values` is ignored with a warning, because Helm refuses it.
     fn read(path: &Path) -> Result<Self, Error> {
         let bytes = input::read(path, input::LIMIT_MIB).context(ReadSnafu { path })?;
-        let warning = input::helm_heading(&bytes).map(|heading| Finding {
+        let (mut text, invalid) = decode(&bytes);
+        let warning = input::hide_helm_heading(&mut text).map(|heading| Finding {
             rule: "yaml-document".to_owned(),
             found: format!("the heading `{heading}`, which Helm refuses in a values file"),
             allowed: "a mapping of fields".to_owned(),
@@ -45,7 +48,8 @@ impl CheckedFile {
         });
         Ok(Self {
             name: path.display().to_string(),
-            bytes: input::without_helm_heading(bytes),
+            text,
+            invalid,
             findings: Vec::from_iter(warning),
         })
     }
@@ -85,10 +89,7 @@ pub(crate) fn run(
         collect_findings(&target, text, before.as_deref(), release.as_ref())
     })? {
         let file = &mut files[index];
-        mask_findings(
-            slice::from_mut(&mut finding),
-            &String::from_utf8_lossy(&file.bytes),
-        );
+        mask_findings(slice::from_mut(&mut finding), &file.text);
         file.findings.push(if file.name == FLAGS {
             with_flag_hint(finding)
         } else {
@@ -105,12 +106,7 @@ pub(crate) fn run(
             .context(OutputSnafu)?,
         Format::Text => {
             for file in files.iter().filter(|file| !file.findings.is_empty()) {
-                let shown = render(
-                    &file.findings,
-                    &String::from_utf8_lossy(&file.bytes),
-                    &file.name,
-                    is_coloured(),
-                );
+                let shown = render(&file.findings, &file.text, &file.name, is_coloured());
                 printer
                     .data(format_args!("{shown}\n"))
                     .context(OutputSnafu)?;
@@ -162,14 +158,11 @@ fn from_flags(
     if settings.is_empty() && !files.is_empty() {
         return Ok(None);
     }
-    // Skip files that cannot be decoded; the validation of all files reports them later.
-    let texts: Vec<&str> = files
-        .iter()
-        .filter_map(|file| decode(&file.bytes).ok())
-        .collect();
+    let texts: Vec<&str> = files.iter().map(|file| &*file.text).collect();
     Ok(Some(CheckedFile {
         name: FLAGS.to_owned(),
-        bytes: set_flags::file(&settings, &texts).into_bytes(),
+        text: set_flags::file(&settings, &texts),
+        invalid: None,
         findings: Vec::new(),
     }))
 }
@@ -195,10 +188,7 @@ fn with_flag_hint(mut finding: Finding) -> Finding {
 /// Adds a hint to pass `--subchart` if an unknown key contains values of this chart. In an umbrella chart, a subchart's
 /// name or alias is such a key.
 fn point_to_subchart(file: &mut CheckedFile, target: &TargetChart) {
-    let Some((documents, _)) = decode(&file.bytes)
-        .ok()
-        .and_then(|text| read_yaml(text).ok())
-    else {
+    let Ok((documents, _)) = read_yaml(&file.text) else {
         return;
     };
     let is_unknown = |finding: &Finding| finding.rule == "unknown-field";
@@ -239,7 +229,7 @@ fn point_to_import(file: &mut CheckedFile) -> Option<String> {
     if !file.findings.iter().any(is_foreign) {
         return None;
     }
-    let source = midships_import::recognize(&file.bytes)?.name();
+    let source = midships_import::recognize(file.text.as_bytes())?.name();
     let advice = format!(
         "this looks like {source} configuration; translate it with `midships import {}`",
         file.name
@@ -260,10 +250,10 @@ fn validate_files(
 ) -> Result<Vec<(usize, Finding)>, Error> {
     let mut texts = Vec::new();
     for (index, file) in files.iter().enumerate() {
-        match decode(&file.bytes) {
-            Ok(text) => texts.push(text),
-            Err(finding) => return Ok(vec![(index, *finding)]),
+        if let Some(finding) = &file.invalid {
+            return Ok(vec![(index, finding.clone())]);
         }
+        texts.push(&*file.text);
     }
     if let ([only], None) = (&texts[..], subchart) {
         return Ok(validate(only)?

@@ -5,10 +5,10 @@ use std::path::Path;
 use midships_generate::{
     NarrowedField, OfferingComparison, ReleaseUpgrade, RiskKind, UpgradeOutcome,
 };
+use midships_model::version::numbers;
 use snafu::ResultExt;
 
 use super::change::describe;
-use super::helm::tools::version_numbers;
 use super::offering::{of_options, read_valid_offering};
 use super::{CommandOutcome, Error, JsonSnafu, OutputSnafu, ValidateSnafu, counted, read_text};
 use crate::arguments::{self, Format};
@@ -62,7 +62,7 @@ pub(crate) fn run(
         printer.note(format_args!(
             "warning: both files have version {version}; raise it before you publish a change"
         ));
-    } else if version_numbers(previous.version()) > version_numbers(version) {
+    } else if numbers(previous.version()) > numbers(version) {
         printer.note(format_args!(
             "error: --previous has the higher version, {}; swap the files, or raise the version",
             previous.version()

@@ -6,9 +6,10 @@ use midships_import::{Options, import};
 use snafu::{ResultExt, ensure};
 
 use super::{
-    BothInputSnafu, CommandOutcome, Error, ImportSnafu, JsonSnafu, OutputSnafu, read_given,
+    BothInputSnafu, CommandOutcome, Error, ImportSnafu, JsonSnafu, OutputSnafu, ReadSnafu,
 };
 use crate::arguments::{self, Format};
+use crate::input;
 use crate::printer::Printer;
 
 /// Writes the values to standard output and the report to standard error.
@@ -26,7 +27,10 @@ pub(crate) fn run(
     ensure!(from_stdin.count() <= 1, BothInputSnafu);
     let mut files = Vec::new();
     for path in &arguments.files {
-        files.push((path.display().to_string(), read_given(path)?));
+        files.push((
+            path.display().to_string(),
+            input::read(path, input::LIMIT_MIB).context(ReadSnafu { path })?,
+        ));
     }
     let mut options = Options::default();
     options.from = arguments.from;

@@ -330,13 +330,6 @@ fn is_coloured() -> bool {
     AutoStream::choice(&io::stdout()) != ColorChoice::Never
 }
 
-/// Reads a file; `-` is standard input.
-fn read_given(path: &Path) -> Result<Vec<u8>, Error> {
-    input::read(path, input::LIMIT_MIB)
-        .map(input::without_helm_heading)
-        .context(ReadSnafu { path })
-}
-
 /// Formats a count with its noun, such as `1 finding` or `2 findings`.
 fn counted(count: usize, what: &str) -> String {
     match count {
@@ -345,19 +338,19 @@ fn counted(count: usize, what: &str) -> String {
     }
 }
 
-/// Reads a UTF-8 file; `-` is standard input.
+/// Reads a text file; `-` is standard input.
 fn read_text(path: &Path) -> Result<String, Error> {
-    String::from_utf8(read_given(path)?)
-        .map_err(|error| {
-            io::Error::new(
-                io::ErrorKind::InvalidData,
-                format!(
-                    "invalid UTF-8 at byte {}; save the file as UTF-8",
-                    error.utf8_error().valid_up_to()
-                ),
-            )
-        })
-        .context(ReadSnafu { path })
+    let bytes = input::read(path, input::LIMIT_MIB).context(ReadSnafu { path })?;
+    let (mut text, invalid) = midships_generate::decode(&bytes);
+    if let Some(place) = invalid.and_then(|finding| finding.place) {
+        let why = format!(
+            "invalid UTF-8 in line {}; save the file as UTF-8",
+            place.line
+        );
+        return Err(io::Error::new(io::ErrorKind::InvalidData, why)).context(ReadSnafu { path });
+    }
+    input::hide_helm_heading(&mut text);
+    Ok(text)
 }
 
 /// Writes a file, creating its parent directories.

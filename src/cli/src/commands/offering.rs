@@ -258,8 +258,8 @@ fn read(
 ) -> Result<Result<Offering, InvalidOffering>, Error> {
     let bytes = input::read(path, input::LIMIT_MIB).context(ReadSnafu { path })?;
     let findings = match generate::decode(&bytes) {
-        Err(finding) => vec![*finding],
-        Ok(text) => {
+        (_, Some(finding)) => vec![finding],
+        (ref text, None) => {
             let icon = read_icon(path, text)?;
             match Offering::read_with_docs(text, icon.as_ref(), images, docs)
                 .context(OfferingSnafu)?

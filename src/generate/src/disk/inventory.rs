@@ -69,10 +69,5 @@ pub(super) fn owner_of(path: &str) -> Option<&str> {
 
 /// The SHA-256 digest in hexadecimal.
 pub(super) fn digest(content: &[u8]) -> String {
-    Sha256::digest(content)
-        .iter()
-        .fold(String::new(), |mut text, byte| {
-            let _infallible = write!(text, "{byte:02x}");
-            text
-        })
+    hex::encode(Sha256::digest(content))
 }

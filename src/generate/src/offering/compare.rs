@@ -253,9 +253,7 @@ impl OfferingVersionPair<'_> {
             new: self.new,
             left_to_user: missing.iter().map(|field| field.path.to_owned()).collect(),
             current,
-            values: yaml::compose(text.trim_start_matches('\u{feff}'))
-                .root
-                .value(),
+            values: yaml::compose(text).root.value(),
             findings: Vec::new(),
             edits: Vec::new(),
         };

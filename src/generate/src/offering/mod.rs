@@ -114,9 +114,7 @@ pub enum OfferingReadResult {
 /// icon, cannot be parsed, or names a path outside its directory, which [`Offering::read`] refuses.
 #[must_use]
 pub fn icon_of(text: &str) -> Option<String> {
-    let given = yaml::compose(text.trim_start_matches('\u{feff}'))
-        .root
-        .value();
+    let given = yaml::compose(text).root.value();
     let file: OfferingFile = serde_json::from_value(given).ok()?;
     file.icon.filter(|name| {
         let parts: Vec<Component> = Path::new(name).components().collect();
@@ -147,7 +145,7 @@ impl Offering {
         images: &[MidshipsImage],
         docs: Option<&DocsUrl>,
     ) -> Result<OfferingReadResult, OfferingError> {
-        let composed = yaml::compose(text.trim_start_matches('\u{feff}'));
+        let composed = yaml::compose(text);
         if composed.is_broken {
             return Ok(OfferingReadResult::Refused(validate::sorted(
                 composed.findings,

@@ -7,7 +7,7 @@ use midships_model::rules::{Finding, Suggestion};
 use serde_json::Value;
 
 use super::locked::without_locked;
-use super::merge::{BYTE_ORDER_MARK, merged_with_defaults};
+use super::merge::merged_with_defaults;
 use super::nearest::nearest;
 use super::places::with_positions;
 use super::target::{ValidateError, ValidationTarget};
@@ -90,7 +90,7 @@ fn locate(
     if findings.is_empty() {
         return findings;
     }
-    let root = yaml::compose(text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text)).root;
+    let root = yaml::compose(text).root;
     let located = findings.into_iter().map(|finding| {
         let mut finding = with_positions(finding, &root, target.described().defaults());
         if finding.rule == properties::KEY_IS_KNOWN

@@ -6,13 +6,9 @@ use serde_json::Value;
 use crate::normalize::{NormalizationSchema, globals};
 use crate::yaml;
 
-/// The byte order mark that some editors write at the start of a file. Helm ignores it.
-pub(super) const BYTE_ORDER_MARK: char = '\u{feff}';
-
 /// Merges a values file over the defaults in `description`, and normalizes the result.
 pub(crate) fn merged_with_defaults(description: &ChartDescription, text: &str) -> Value {
     let mut merged = description.defaults().clone();
-    let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
     if let given @ Value::Object(_) = yaml::compose(text).root.value() {
         merge_into(&mut merged, given);
         NormalizationSchema::of(description.schema()).normalize(&mut merged);

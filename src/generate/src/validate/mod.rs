@@ -27,7 +27,6 @@ use crate::yaml;
 use crate::yaml::{LineIndex, Node};
 use ignored::NO_EFFECT;
 use locked::without_locked;
-use merge::BYTE_ORDER_MARK;
 use places::with_positions;
 use refusals::kind_of;
 
@@ -61,7 +60,6 @@ pub(crate) fn check(
     text: &str,
     release: Option<&HelmRelease>,
 ) -> Result<Vec<Finding>, ValidateError> {
-    let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
     let composed = yaml::compose(text);
     let mut findings = composed.findings;
     if composed.is_broken {
@@ -117,7 +115,6 @@ pub fn without_effect(chart: &str, text: &str) -> Result<Vec<Finding>, ValidateE
 
 /// Like [`without_effect`], for a chart or an offering.
 pub(crate) fn ineffective_values(target: &ValidationTarget<'_>, text: &str) -> Vec<Finding> {
-    let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
     let root = yaml::compose(text).root;
     let values = merged_with_defaults(target.described(), text);
     let fields = target.described().fields().into_iter();
@@ -188,7 +185,6 @@ pub(crate) fn forbidden_from(
     before: &Value,
     new: &str,
 ) -> Vec<Finding> {
-    let new = new.strip_prefix(BYTE_ORDER_MARK).unwrap_or(new);
     let root = yaml::compose(new).root;
     let wanted = merged_with_defaults(target.described(), new);
     let refused = |wanted: &Value| {
@@ -256,28 +252,22 @@ pub(crate) fn forbidden_from(
 /// The ID of the rule that reports changes which an upgrade would refuse.
 pub(crate) const FORBIDDEN_CHANGE: &str = "forbidden-change";
 
-/// Decodes the bytes of a values file as UTF-8.
-///
-/// # Errors
-/// Returns a finding that locates the first invalid byte.
-pub fn decode(bytes: &[u8]) -> Result<&str, Box<Finding>> {
-    std::str::from_utf8(bytes).map_err(|error| {
-        let is_wide = bytes.starts_with(&[0xff, 0xfe]) || bytes.starts_with(&[0xfe, 0xff]);
-        let text = String::from_utf8_lossy(bytes);
-        Box::new(Finding {
-            rule: "yaml-encoding".to_owned(),
-            found: if is_wide {
-                "UTF-16 text".to_owned()
-            } else {
-                let byte = bytes.get(error.valid_up_to()).copied().unwrap_or_default();
-                format!("the byte 0x{byte:02x}, which is not UTF-8")
-            },
-            allowed: "UTF-8 text".to_owned(),
-            hint: "save the file as UTF-8".to_owned(),
-            place: Some(LineIndex::new(&text).character(error.valid_up_to())),
-            ..Finding::default()
-        })
-    })
+/// Turns a file into text: UTF-8, or the UTF-16 that a byte order mark announces. The finding locates the first invalid byte.
+#[must_use]
+pub fn decode(bytes: &[u8]) -> (String, Option<Finding>) {
+    let (text, _, is_invalid) = encoding_rs::UTF_8.decode(bytes);
+    let invalid = text
+        .find(char::REPLACEMENT_CHARACTER)
+        .filter(|_| is_invalid);
+    let finding = invalid.map(|at| Finding {
+        rule: "yaml-encoding".to_owned(),
+        found: "a byte that is not UTF-8".to_owned(),
+        allowed: "UTF-8 text".to_owned(),
+        hint: "save the file as UTF-8".to_owned(),
+        place: Some(LineIndex::new(&text).character(at)),
+        ..Finding::default()
+    });
+    (text.into_owned(), finding)
 }
 
 /// Merges a values file over the chart's defaults, as Helm does: mappings are merged, other values

@@ -5,7 +5,7 @@ pub(crate) fn nearest<'a>(name: &str, known: &[&'a str]) -> Option<&'a str> {
     let name = bare(name);
     known
         .iter()
-        .map(|candidate| (distance(&name, &bare(candidate)), *candidate))
+        .map(|candidate| (strsim::levenshtein(&name, &bare(candidate)), *candidate))
         .filter(|(distance, candidate)| *distance * 5 <= candidate.len().max(5) * 2)
         .min()
         .map(|(_, candidate)| candidate)
@@ -18,22 +18,6 @@ pub(super) fn is_alike(one: &str, other: &str) -> bool {
 
 fn bare(name: &str) -> String {
     name.to_lowercase().replace(['-', '_'], "")
-}
-
-/// Returns the Levenshtein distance between two words.
-fn distance(one: &str, other: &str) -> usize {
-    let other: Vec<char> = other.chars().collect();
-    let mut row: Vec<usize> = (0..=other.len()).collect();
-    for (line, letter) in one.chars().enumerate() {
-        let mut corner = row[0];
-        row[0] = line + 1;
-        for (column, candidate) in other.iter().enumerate() {
-            let replaced = corner + usize::from(letter != *candidate);
-            corner = row[column + 1];
-            row[column + 1] = replaced.min(corner + 1).min(row[column] + 1);
-        }
-    }
-    row[other.len()]
 }
 
 #[cfg(test)]

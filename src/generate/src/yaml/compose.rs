@@ -10,7 +10,6 @@ use serde_yaml::granit_parser::{
 };
 
 use super::document::{LineIndex, MappingEntry, Node, NodeContent, Scalar};
-use super::resolve;
 
 /// The maximum number of values in a document, including those that aliases repeat.
 const MOST_VALUES: usize = 100_000;
@@ -27,140 +26,113 @@ pub(crate) struct ParsedYaml {
     pub is_broken: bool,
 }
 
-/// Parses YAML text. The caller must remove any byte order mark.
+/// Parses YAML text.
 pub(crate) fn compose(text: &str) -> ParsedYaml {
     let lines = LineIndex::new(text);
-    let mut events = Vec::new();
-    // Comment events are turned off, because a run of comments can be arbitrarily long.
-    let parser = Parser::new_from_str_with_options(text, options! { emit_comments: false });
-    for next in parser {
-        match next {
-            Ok(event) => events.push(event),
-            Err(error) => {
-                return ParsedYaml {
-                    root: null_node(lines.place(0, 0)),
-                    others: Vec::new(),
-                    findings: vec![syntax_finding(text, &lines, &error)],
-                    is_broken: true,
-                };
-            }
-        }
-    }
-    let mut composer = DocumentBuilder {
-        text,
-        lines: &lines,
-        events: events.into_iter(),
-        anchors: BTreeMap::new(),
+    let mut parsed = ParsedYaml {
+        root: null_node(lines.place(0, 0)),
+        others: Vec::new(),
         findings: Vec::new(),
-        count: 0,
         is_broken: false,
     };
-    let mut others = Vec::new();
-    let root = composer.documents(&mut others);
-    let root = root.unwrap_or_else(|| null_node(lines.place(0, 0)));
-    ParsedYaml {
-        root,
-        others,
-        findings: composer.findings,
-        is_broken: composer.is_broken,
+    let mut reader = DocumentReader::new(text);
+    let documents = std::iter::from_fn(|| reader.next_document().transpose());
+    let documents: Vec<_> = match documents.collect() {
+        Ok(documents) => documents,
+        Err(error) => {
+            parsed.refuse(syntax_finding(text, &lines, &error));
+            return parsed;
+        }
+    };
+    let mut count = 0;
+    for (index, document) in documents.iter().enumerate() {
+        let mut builder = DocumentBuilder {
+            text,
+            lines: &lines,
+            document,
+            anchors: BTreeMap::new(),
+            parsed: &mut parsed,
+            count: &mut count,
+        };
+        let Some(node) = document.root().and_then(|root| builder.node(root, "")) else {
+            continue;
+        };
+        if index == 0 {
+            parsed.root = node;
+        } else if !node.value().is_null() {
+            parsed.others.push(node);
+            parsed.findings.push(Finding {
+                rule: "yaml-documents".to_owned(),
+                found: "a second YAML document".to_owned(),
+                allowed: "one document".to_owned(),
+                hint: "Helm 3 reads only the first document and Helm 4 merges them all; use one document per file".to_owned(),
+                place: Some(lines.rest_of_line(document.start)),
+                ..Finding::default()
+            });
+        }
+    }
+    parsed
+}
+
+impl ParsedYaml {
+    /// Adds an error after which the values are unknown.
+    fn refuse(&mut self, finding: Finding) {
+        self.is_broken = true;
+        self.findings.push(finding);
     }
 }
 
+/// Resolves the aliases, merge keys and scalars of one document.
 struct DocumentBuilder<'a> {
     text: &'a str,
     lines: &'a LineIndex<'a>,
-    events: std::vec::IntoIter<(Event<'a>, Span)>,
+    document: &'a Document<'a>,
     anchors: BTreeMap<usize, (Node, usize)>,
-    findings: Vec<Finding>,
-    count: usize,
-    is_broken: bool,
+    parsed: &'a mut ParsedYaml,
+    count: &'a mut usize,
 }
 
 impl DocumentBuilder<'_> {
-    fn documents(&mut self, others: &mut Vec<Node>) -> Option<Node> {
-        let mut first = None;
-        let mut number = 0;
-        while let Some((event, span)) = self.events.next() {
-            if !matches!(event, Event::DocumentStart(..)) {
-                continue;
+    fn node(&mut self, id: NodeId, path: &str) -> Option<Node> {
+        use document::NodeContent as Written;
+        *self.count += 1;
+        let written = self.document.node(id)?;
+        let place = match written.content {
+            Written::Scalar {
+                style: ScalarStyle::Literal | ScalarStyle::Folded,
+                ..
             }
-            number += 1;
-            self.anchors.clear();
-            let Some(node) = self.next_node("") else {
-                continue;
-            };
-            if number == 1 {
-                first = Some(node);
-            } else if !node.value().is_null() {
-                others.push(node);
-                let place = self.lines.rest_of_line(bytes(&span).0);
-                self.findings.push(Finding {
-                    rule: "yaml-documents".to_owned(),
-                    found: "a second YAML document".to_owned(),
-                    allowed: "one document".to_owned(),
-                    hint: "Helm 3 reads only the first document and Helm 4 merges them all; use one document per file"
-                        .to_owned(),
-                    place: Some(place),
-                    ..Finding::default()
-                });
-            }
-        }
-        first
-    }
-
-    fn next_node(&mut self, path: &str) -> Option<Node> {
-        let (event, span) = self.events.next()?;
-        self.node(event, &span, path)
-    }
-
-    /// Parses the node that starts with `event`. Returns `None` at the end of the enclosing
-    /// collection or document.
-    fn node(&mut self, event: Event<'_>, span: &Span, path: &str) -> Option<Node> {
-        self.count += 1;
-        let (start, end) = bytes(span);
-        let (node, anchor) = match event {
-            Event::Scalar(text, style, anchor, tag) => {
-                let tag = tag.map(|tag| tag.core_suffix().unwrap_or_default().to_owned());
-                let place = self.scalar_place(start, end, style);
-                let scalar = self.scalar(&text, style, tag.as_deref(), path, place);
-                let content = NodeContent::Scalar(scalar);
-                (Node { place, content }, anchor)
-            }
-            Event::SequenceStart(style, anchor, _) => {
-                let mut nodes = Vec::new();
-                let end = loop {
-                    let (event, span) = self.events.next()?;
-                    if matches!(event, Event::SequenceEnd) {
-                        break bytes(&span).1;
-                    }
-                    let path = format!("{path}[{}]", nodes.len());
-                    nodes.push(self.node(event, &span, &path)?);
-                };
-                let place = self.collection_place(style, start, end);
-                let content = NodeContent::List(nodes);
-                (Node { place, content }, anchor)
-            }
-            Event::MappingStart(style, anchor, _) => {
-                let (entries, end) = self.entries(path)?;
-                let place = self.collection_place(style, start, end);
-                let content = NodeContent::Mapping(entries);
-                (Node { place, content }, anchor)
-            }
-            Event::Alias(anchor) => (self.alias(anchor, start, end, path), 0),
-            _ => return None,
+            | Written::Sequence { flow: false }
+            | Written::Mapping { flow: false } => self.lines.rest_of_line(written.start),
+            _ => self.lines.place(written.start, written.end),
         };
-        if anchor != 0 {
-            let count = node.count();
-            self.anchors.insert(anchor, (node.clone(), count));
+        let content = match written.content {
+            Written::Scalar { .. } => {
+                NodeContent::Scalar(self.scalar(self.document.text(id)?, written, path, place))
+            }
+            Written::Sequence { .. } => {
+                let items = self.document.items(id).enumerate();
+                NodeContent::List(
+                    items
+                        .filter_map(|(index, item)| self.node(item, &format!("{path}[{index}]")))
+                        .collect(),
+                )
+            }
+            Written::Mapping { .. } => NodeContent::Mapping(self.entries(id, path)?),
+            Written::Alias(anchor) => return Some(self.alias(anchor, place, path)),
+        };
+        let node = Node { place, content };
+        if written.anchor != 0 {
+            self.anchors
+                .insert(written.anchor, (node.clone(), node.count()));
         }
         Some(node)
     }
 
-    fn alias(&mut self, anchor: usize, start: usize, end: usize, path: &str) -> Node {
-        let place = self.lines.place(start, end);
+    fn alias(&mut self, anchor: usize, place: SourceSpan, path: &str) -> Node {
         let (found, hint) = match self.anchors.get(&anchor) {
-            Some((node, count)) if self.count + count <= MOST_VALUES => {
-                self.count += count;
+            Some((node, count)) if *self.count + count <= MOST_VALUES => {
+                *self.count += count;
                 return node.clone();
             }
             Some(_) => (
@@ -169,8 +141,7 @@ impl DocumentBuilder<'_> {
             ),
             None => ("a recursive alias", "remove the alias"),
         };
-        self.is_broken = true;
-        self.findings.push(Finding {
+        self.parsed.refuse(Finding {
             path: path.to_owned(),
             rule: "yaml-syntax".to_owned(),
             found: found.to_owned(),
@@ -182,39 +153,23 @@ impl DocumentBuilder<'_> {
         null_node(place)
     }
 
-    fn scalar_place(&self, start: usize, end: usize, style: ScalarStyle) -> SourceSpan {
-        match style {
-            ScalarStyle::Literal | ScalarStyle::Folded => self.lines.rest_of_line(start),
-            _ => self.lines.place(start, end),
-        }
-    }
-
-    fn collection_place(&self, style: StructureStyle, start: usize, end: usize) -> SourceSpan {
-        match style {
-            StructureStyle::Flow => self.lines.place(start, end),
-            StructureStyle::Block => self.lines.rest_of_line(start),
-        }
-    }
-
     fn scalar(
         &mut self,
         text: &str,
-        style: ScalarStyle,
-        tag: Option<&str>,
+        written: &document::Node<'_>,
         path: &str,
         place: SourceSpan,
     ) -> Scalar {
-        let is_plain = style == ScalarStyle::Plain && tag.is_none();
+        let is_plain = written.is_open();
         let is_resolved =
-            is_plain || matches!(tag, Some("bool" | "float" | "int" | "null" | "timestamp"));
+            is_plain || matches!(written.tag_kind(), Some(TagKind::Typed | TagKind::Null));
         let value = if is_resolved {
-            resolve::plain(text)
+            scalar::resolve(text)
         } else {
             Some(Value::String(text.to_owned()))
         };
         if value.is_none() {
-            self.is_broken = true;
-            self.findings.push(Finding {
+            self.parsed.refuse(Finding {
                 path: path.to_owned(),
                 rule: "yaml-number".to_owned(),
                 found: format!("{text}, which JSON cannot represent"),
@@ -231,21 +186,16 @@ impl DocumentBuilder<'_> {
         }
     }
 
-    /// Parses the entries of a mapping, and returns them with the mapping's end offset.
-    fn entries(&mut self, path: &str) -> Option<(Vec<MappingEntry>, usize)> {
+    /// The entries of a mapping, including the merged ones.
+    fn entries(&mut self, id: NodeId, path: &str) -> Option<Vec<MappingEntry>> {
         let mut entries = MappingEntries::default();
         // Merged keys may be overridden; only keys written in this mapping can be duplicates.
         let mut explicit: BTreeMap<String, (String, SourceSpan)> = BTreeMap::new();
-        loop {
-            let (event, span) = self.events.next()?;
-            if matches!(event, Event::MappingEnd) {
-                return Some((entries.list, bytes(&span).1));
-            }
-            let is_merge = matches!(&event, Event::Scalar(text, style, _, tag) if text == "<<"
-                && tag.as_ref().map_or(*style == ScalarStyle::Plain, |tag| tag.suffix_in_namespace("tag:yaml.org,2002:").as_deref() == Some("merge")));
-            let key = self.node(event, &span, path)?;
+        for (key, value) in self.document.entries(id) {
+            let is_merge = self.document.node(key)?.is_merge_key();
+            let key = self.node(key, path)?;
             if is_merge {
-                let node = self.next_node(path)?;
+                let node = self.node(value, path)?;
                 self.merge(&mut entries, node, path, key.place);
                 continue;
             }
@@ -255,7 +205,7 @@ impl DocumentBuilder<'_> {
                 Some(name) => format!("{path}.{name}"),
                 None => path.to_owned(),
             };
-            let node = self.next_node(&below)?;
+            let node = self.node(value, &below)?;
             let Some(name) = name else {
                 self.no_key(path, key.place);
                 continue;
@@ -263,8 +213,7 @@ impl DocumentBuilder<'_> {
             if name.starts_with(NO_BREAK_SPACE)
                 && key.scalar().is_some_and(|scalar| scalar.is_plain)
             {
-                self.is_broken = true;
-                self.findings.push(no_break_space(key.place));
+                self.parsed.refuse(no_break_space(key.place));
             }
             let written = key.scalar().map(|scalar| scalar.text.clone());
             let entry = MappingEntry {
@@ -276,11 +225,13 @@ impl DocumentBuilder<'_> {
             if let Some((written, place)) =
                 explicit.insert(entry.key.clone(), (entry.written.clone(), entry.place))
             {
-                self.findings
+                self.parsed
+                    .findings
                     .push(duplicate_key(&below, &written, place, &entry));
             }
             entries.set(entry);
         }
+        Some(entries.list)
     }
 
     /// Expands a merge key (`<<`) in place, as Helm does: merged entries replace earlier entries
@@ -297,8 +248,7 @@ impl DocumentBuilder<'_> {
                     entries.set(entry);
                 }
             } else {
-                self.is_broken = true;
-                self.findings.push(Finding {
+                self.parsed.refuse(Finding {
                     path: path.to_owned(),
                     rule: "yaml-syntax".to_owned(),
                     found: "a merge key `<<` without a mapping".to_owned(),
@@ -312,13 +262,12 @@ impl DocumentBuilder<'_> {
     }
 
     fn no_key(&mut self, path: &str, place: SourceSpan) {
-        self.is_broken = true;
         let found = self.text.get(place.start..place.end).unwrap_or_default();
         let found = match found {
             "" => "an empty key".to_owned(),
             other => format!("the key `{other}`"),
         };
-        self.findings.push(Finding {
+        self.parsed.refuse(Finding {
             path: path.to_owned(),
             rule: "yaml-key".to_owned(),
             found,
@@ -400,11 +349,6 @@ fn duplicate_key(
         }],
         ..Finding::default()
     }
-}
-
-fn bytes(span: &Span) -> (usize, usize) {
-    let start = span.start.byte_offset().unwrap_or_default();
-    (start, span.end.byte_offset().unwrap_or(start))
 }
 
 /// The no-break space. Text copied from web pages and chat programs is indented with it, but YAML

@@ -38,7 +38,7 @@ impl ValuesFiles {
         let mut findings = Vec::new();
         let mut roots = Vec::new();
         for (file, text) in texts.iter().enumerate() {
-            let composed = compose(text.strip_prefix('\u{feff}').unwrap_or(text));
+            let composed = compose(text);
             findings.extend(composed.findings.into_iter().map(|finding| (file, finding)));
             roots.push(composed.root);
         }

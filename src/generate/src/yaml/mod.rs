@@ -1,10 +1,8 @@
-//! Reads and writes YAML. This is the only module that uses the YAML library directly.
+//! Reads and writes YAML.
 
 mod compose;
 mod document;
 mod layers;
-mod quote;
-mod resolve;
 mod stream;
 
 use serde_json::Value;
@@ -12,7 +10,7 @@ use serde_json::Value;
 pub(crate) use compose::compose;
 pub(crate) use document::{LineIndex, LookupResult, MappingEntry, Node, NodeContent, Scalar};
 pub use layers::ValuesFiles;
-pub(crate) use resolve::plain;
+pub(crate) use midships_yaml::scalar::resolve as plain;
 pub use stream::{read_yaml, write_yaml};
 
 /// Parses YAML as Helm does. Returns `Null` for invalid YAML.
@@ -24,7 +22,7 @@ pub(crate) fn read(text: &str) -> Value {
 /// Formats a value as one line of YAML, with collections in flow style.
 pub(crate) fn scalar(value: &Value) -> String {
     match value {
-        Value::String(text) if is_plain(text) => text.clone(),
+        Value::String(text) => midships_yaml::scalar::text(text),
         Value::Array(items) => {
             let items: Vec<String> = items.iter().map(scalar).collect();
             format!("[{}]", items.join(", "))
@@ -38,18 +36,8 @@ pub(crate) fn scalar(value: &Value) -> String {
                 .collect();
             format!("{{{}}}", fields.join(", "))
         }
-        other => quote::json(other),
+        other => other.to_string(),
     }
-}
-
-/// Whether a string needs no quotes in both YAML 1.1 and 1.2.
-fn is_plain(text: &str) -> bool {
-    let word = text.to_ascii_lowercase();
-    text.starts_with(|first: char| first.is_ascii_alphabetic())
-        && text
-            .chars()
-            .all(|letter| letter.is_ascii_alphanumeric() || "._/-".contains(letter))
-        && !["y", "n", "yes", "no", "on", "off", "true", "false", "null"].contains(&word.as_str())
 }
 
 #[cfg(test)]

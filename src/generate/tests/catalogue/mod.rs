@@ -737,12 +737,6 @@ const FILES: &[Mistake] = &[
         b"# caf\xe9\nbrokers:\n  groups: 3\n",
         ("yaml-encoding", "", 1, "UTF-8"),
     ),
-    mistake(
-        "utf-16",
-        "A file in UTF-16",
-        b"\xff\xfeb\x00:\x00 \x001\x00",
-        ("yaml-encoding", "", 1, "UTF-8"),
-    ),
 ];
 
 const PAIRS: &[Mistake] = &[

@@ -9,38 +9,6 @@ use crate::key::{InputKey, printable};
 use crate::rabbitmq::definitions::replace_oversized_lists;
 use crate::redis::files::{CONFIGURATION, is_server_configuration};
 
-/// Decodes UTF-8, or the UTF-16 that output redirection produces in Windows `PowerShell`.
-fn decode(file: &str, bytes: &[u8]) -> Result<String, Error> {
-    let wide = |unit: fn([u8; 2]) -> u16| {
-        String::from_utf16_lossy(
-            &bytes
-                .as_chunks()
-                .0
-                .iter()
-                .copied()
-                .map(unit)
-                .collect::<Vec<_>>(),
-        )
-    };
-    match bytes {
-        [0xff, 0xfe, ..] => Ok(wide(u16::from_le_bytes)),
-        [0xfe, 0xff, ..] => Ok(wide(u16::from_be_bytes)),
-        _ => std::str::from_utf8(bytes)
-            .map(str::to_owned)
-            .map_err(|error| {
-                let line = bytes[..error.valid_up_to()]
-                    .split(|byte| *byte == b'\n')
-                    .count();
-                SyntaxSnafu {
-                    file,
-                    line,
-                    cause: "invalid UTF-8; save the file as UTF-8",
-                }
-                .build()
-            }),
-    }
-}
-
 /// The mappings in a YAML or JSON text.
 fn mappings(file: &str, text: &str, warnings: &mut Vec<String>) -> Result<Vec<Value>, Error> {
     let documents = if let Ok(json) = serde_json::from_str(text) {
@@ -95,18 +63,20 @@ pub(super) fn file(
 ) -> Result<Vec<InputKey>, Error> {
     // Tolerate invalid UTF-8 in the comments of a Redis configuration file. Redis does not decode
     // comments, so old files have them in any encoding.
-    let text = decode(name, bytes).or_else(|error| {
-        let text = String::from_utf8_lossy(bytes).into_owned();
-        let is_readable =
-            |line: &str| line.trim_start().starts_with('#') || !line.contains('\u{fffd}');
-        if is_server_configuration(name, &text) && lines(&text).all(is_readable) {
-            Ok(text)
-        } else {
-            Err(error)
+    let (text, invalid) = midships_generate::decode(bytes);
+    let is_readable = |line: &str| line.trim_start().starts_with('#') || !line.contains('\u{fffd}');
+    if let Some(place) = invalid.and_then(|finding| finding.place)
+        && !(is_server_configuration(name, &text) && lines(&text).all(is_readable))
+    {
+        let cause = "invalid UTF-8; save the file as UTF-8";
+        return SyntaxSnafu {
+            file: name,
+            line: place.line,
+            cause,
         }
-    })?;
+        .fail();
+    }
     let text = text
-        .trim_start_matches('\u{feff}')
         .trim_start_matches("USER-SUPPLIED VALUES:")
         .trim_start_matches("COMPUTED VALUES:");
     if is_server_configuration(name, text) {

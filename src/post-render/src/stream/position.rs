@@ -1,10 +1,10 @@
 //! Locates documents and errors in a stream: byte ranges, line numbers and chart templates.
 
-use granit_parser::ScanError;
+use midships_yaml::ScanError;
 
 use super::refusal::DocumentError;
-use crate::document::Document;
 use crate::edit::Edit;
+use midships_yaml::document::Document;
 
 /// The comment that Helm writes before each document, followed by the template's path.
 const SOURCE: &str = "# Source: ";

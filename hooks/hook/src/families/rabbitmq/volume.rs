@@ -8,7 +8,6 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 
 use midships_client_rabbitmq::INTERNAL_USER;
-use midships_engine::journal::hexadecimal;
 use midships_operations_rabbitmq::agent::{MembershipState, NodeMode, VolumeRecord};
 use ring::rand::{SecureRandom, SystemRandom};
 use secrecy::{ExposeSecret, SecretString};
@@ -55,7 +54,7 @@ impl SharedVolumes {
             .filter(|name| name.contains('@'))
             .min();
         let record = VolumeRecord {
-            volume: hexadecimal(&identifier),
+            volume: hex::encode(identifier),
             role: if node.is_some() {
                 MembershipState::Member
             } else {

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use midships_client_rocketmq::ClusterInfo;
-use midships_engine::journal::hexadecimal;
 use midships_model::rocketmq_topic_transfer::{
     ConsumerPolicies, Desired, MessagePolicies, OrderedTopicPolicy, SourceTopicPolicy,
     TransferAction, TransferEndpoint, Values,
@@ -211,7 +210,7 @@ impl TransferRequest {
             discard_unread: values.discard_unread_messages,
             route_refresh_seconds: u64::from(values.client_route_refresh_seconds),
             drain_seconds: u64::from(values.drain_minutes) * 60,
-            digest: hexadecimal(&Sha256::digest(digest)),
+            digest: hex::encode(Sha256::digest(digest)),
         }
     }
 }

@@ -98,7 +98,7 @@ pub(crate) fn require_no_revert(
 pub(crate) fn paths_set_by(files: &[PathBuf], flags: &SetFlags) -> Vec<String> {
     let files = files
         .iter()
-        .filter_map(|path| read_yaml(&fs::read_to_string(path).ok()?).ok());
+        .filter_map(|path| read_yaml(&midships_generate::decode(&fs::read(path).ok()?).0).ok());
     let mut layers: Vec<Value> = files.flat_map(|(documents, _)| documents).collect();
     let mut paths = Vec::new();
     for (_, arguments, syntax) in flags.in_order() {

@@ -28,7 +28,10 @@ fn literal_settings(flags: &SetFlags) -> Vec<SetFlagAssignment> {
 
 /// A masker that knows the secrets in values files and flags.
 pub(crate) fn masker(files: &[PathBuf], flags: &SetFlags) -> Masker {
-    let texts = files.iter().flat_map(fs::read_to_string);
+    let texts = files
+        .iter()
+        .flat_map(fs::read)
+        .map(|bytes| midships_generate::decode(&bytes).0);
     let documents = texts
         .flat_map(|text| read_yaml(&text))
         .flat_map(|(documents, _)| documents);

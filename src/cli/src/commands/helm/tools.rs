@@ -6,6 +6,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use midships_model::version::numbers;
 use serde_json::Value;
 
 use crate::arguments::{ClusterOptions, SetFlags};
@@ -13,7 +14,7 @@ use crate::commands::Error;
 use crate::commands::output::shell_word;
 
 /// The first Helm with `--reset-then-reuse-values`.
-const OLDEST_HELM: [u64; 3] = [3, 14, 0];
+const OLDEST_HELM: &[u32] = &[3, 14];
 /// The variables that select Helm's cluster or identity.
 const ONLY_FOR_HELM: [&str; 4] = [
     "HELM_KUBEAPISERVER",
@@ -42,7 +43,7 @@ impl ClusterCommandBuilder {
             )));
         }
         let version = output(Command::new("helm").args(["version", "--short"]))?;
-        if version_numbers(&version) < OLDEST_HELM {
+        if &numbers(&version)[..] < OLDEST_HELM {
             return Err(problem(format!(
                 "Helm {version} is too old; install Helm 3.14 or later"
             )));
@@ -241,10 +242,4 @@ pub(crate) fn shell_command_line(command: &Command) -> String {
         .into_iter()
         .chain(command.get_args());
     words.map(shell_word).collect::<Vec<_>>().join(" ")
-}
-
-/// The major, minor and patch numbers of a version such as `v3.14.2+gabc`.
-pub(crate) fn version_numbers(version: &str) -> [u64; 3] {
-    let mut parts = version.trim_start_matches('v').split(['.', '-', '+']);
-    [(); 3].map(|()| parts.next().and_then(|it| it.parse().ok()).unwrap_or(0))
 }

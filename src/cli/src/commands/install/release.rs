@@ -1,14 +1,13 @@
 //! Reads the existing release, and decides whether it may be changed.
 
+use midships_model::version::numbers;
 use serde_json::Value;
 
 use crate::arguments::InstallOptions;
 use crate::commands::Error;
 use crate::commands::helm::history::{History, differing_paths};
 use crate::commands::helm::revision::OWN_IMAGES;
-use crate::commands::helm::tools::{
-    ClusterCommandBuilder, json, output, problem, text, version_numbers,
-};
+use crate::commands::helm::tools::{ClusterCommandBuilder, json, output, problem, text};
 
 /// The state of the release, according to Helm's history.
 pub(crate) enum ReleaseState {
@@ -102,7 +101,7 @@ fn own_version(revision: &Value, is_ours: bool, options: &InstallOptions) -> Res
         )));
     };
     let wanted = &options.chart_version;
-    if version_numbers(version) > version_numbers(wanted) {
+    if numbers(version) > numbers(wanted) {
         let source = if options.offering.is_some() {
             "the offering"
         } else {

@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 use std::thread;
 
 use midships_generate::has_secret;
+use midships_model::version::numbers;
 use serde_json::{Value, json};
 use snafu::ResultExt;
 
@@ -19,7 +20,6 @@ use crate::commands::helm::revision::Revision;
 use crate::commands::helm::secrets;
 use crate::commands::helm::tools::{
     ClusterCommandBuilder, add_values, parse_json_output, problem, registry_flags, try_output,
-    version_numbers,
 };
 use crate::commands::{Error, WriteSnafu};
 use crate::printer::Printer;
@@ -298,7 +298,7 @@ impl<'a> HelmUpgrade<'a> {
                 planned.chart()
             )));
         }
-        if version_numbers(new) < version_numbers(old) {
+        if numbers(new) < numbers(old) {
             return Err(problem(format!(
                 "chart version {new} is older than the release's {old}; go back with `helm rollback`"
             )));

@@ -4,6 +4,7 @@ use midships_generate::{
     ChangeEffect, ChangePreview, FieldChange, Masker, RiskKind, UpgradeRisk, UpgradeSide, change,
     shown, write_yaml,
 };
+use midships_model::version::numbers;
 use serde::Serialize;
 use serde_json::Value;
 use snafu::ResultExt;
@@ -13,7 +14,6 @@ use super::plan::JobPlan;
 use crate::arguments::{Format, UpgradeOptions};
 use crate::commands::change::describe;
 use crate::commands::helm::history::differences;
-use crate::commands::helm::tools::version_numbers;
 use crate::commands::{Error, JsonSnafu, OutputSnafu};
 use crate::printer::Printer;
 
@@ -67,16 +67,13 @@ pub(crate) struct ChangedValue {
 impl UpgradePreview {
     /// Adds what `midships change` reports for a built-in chart. `versions` are the old and the new version of that chart.
     pub(crate) fn assess(&mut self, chart: &str, versions: [&str; 2], [old, new]: [&Value; 2]) {
-        let own = version_numbers(OWN_VERSION);
-        if let Some(newer) = versions
-            .iter()
-            .find(|version| version_numbers(version) > own)
-        {
+        let own = numbers(OWN_VERSION);
+        if let Some(newer) = versions.iter().find(|version| numbers(version) > own) {
             let why =
                 format!("chart version {newer} is newer than this program; use midships {newer}");
             return self.cannot_assess(&why);
         }
-        if version_numbers(versions[1]) < own {
+        if numbers(versions[1]) < own {
             self.is_uncertain = true;
             self.notes.push(format!(
                 "The effects are those of chart version {OWN_VERSION}. Version {} may lack a field or an operation.",

@@ -2,7 +2,6 @@
 
 use std::sync::{Arc, Mutex};
 
-use midships_engine::journal::hexadecimal;
 use midships_engine::report::Outcome;
 use midships_engine::runner::{PlanningTime, run_all};
 use midships_engine::simulation::{Fault, SharedState, SharedStateHandle, SimulatedWorld, locked};
@@ -90,7 +89,7 @@ impl SimulatedHelm {
             digest: String::new(),
             ..values.clone()
         };
-        desired.digest = hexadecimal(&Sha256::digest(format!("{desired:?}")));
+        desired.digest = hex::encode(Sha256::digest(format!("{desired:?}")));
         desired.revision = Some(self.revision);
         let compared_with = self
             .deployed

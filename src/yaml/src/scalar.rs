@@ -5,7 +5,8 @@ use serde_json::{Number, Value};
 
 /// Returns the value that Helm reads for an unquoted scalar, or `None` for infinity and NaN, which
 /// JSON cannot represent.
-pub(crate) fn plain(text: &str) -> Option<Value> {
+#[must_use]
+pub fn resolve(text: &str) -> Option<Value> {
     let value = match text {
         "" | "~" | "null" | "Null" | "NULL" => Value::Null,
         "y" | "Y" | "yes" | "Yes" | "YES" | "true" | "True" | "TRUE" | "on" | "On" | "ON" => {
@@ -18,6 +19,37 @@ pub(crate) fn plain(text: &str) -> Option<Value> {
         _ => number(text).unwrap_or_else(|| Value::String(text.to_owned())),
     };
     Some(value)
+}
+
+/// Whether a string needs no quotes in both YAML 1.1 and 1.2.
+#[must_use]
+pub fn is_plain(text: &str) -> bool {
+    let is_letter = |it: char| it.is_ascii_alphanumeric() || "._/-".contains(it);
+    text.starts_with(|first: char| first.is_ascii_alphabetic())
+        && text.chars().all(is_letter)
+        && resolve(&text.to_ascii_lowercase()).is_some_and(|value| value.is_string())
+}
+
+/// Writes a string, in quotes if it needs them.
+#[must_use]
+pub fn text(text: &str) -> String {
+    if is_plain(text) {
+        text.to_owned()
+    } else {
+        quoted(text)
+    }
+}
+
+/// Writes a string in double quotes, so that JSON and YAML read it alike.
+#[must_use]
+pub fn quoted(text: &str) -> String {
+    let escape = |letter: char| match letter {
+        '\u{7f}'..='\u{a0}' | '\u{2028}' | '\u{2029}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}' => {
+            format!("\\u{:04x}", u32::from(letter))
+        }
+        _ => letter.into(),
+    };
+    Value::from(text).to_string().chars().map(escape).collect()
 }
 
 fn is_no_number_of_json(text: &str) -> bool {
@@ -108,9 +140,9 @@ mod tests {
             ("1e999", json!("1e999")),
             ("0x", json!("0x")),
         ] {
-            assert_eq!(plain(text), Some(value), "{text}");
+            assert_eq!(resolve(text), Some(value), "{text}");
         }
-        assert_eq!(plain(".nan"), None);
-        assert_eq!(plain("-.inf"), None);
+        assert_eq!(resolve(".nan"), None);
+        assert_eq!(resolve("-.inf"), None);
     }
 }

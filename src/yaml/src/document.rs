@@ -17,18 +17,18 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
 /// The prefix of the standard YAML tags, which `!!` abbreviates.
 const STANDARD_TAGS: &str = "tag:yaml.org,2002:";
 /// The YAML merge key, which merges other mappings into the mapping that contains it.
-pub(crate) const MERGE: &str = "<<";
+pub const MERGE: &str = "<<";
 /// The maximum nesting depth of a document. The parser's own limit is not enough, because expanding
 /// aliases can nest deeper than the source text does.
-pub(crate) const MOST_LEVELS: usize = 512;
+pub const MOST_LEVELS: usize = 512;
 
 /// The index of a node in its document.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) struct NodeId(usize);
+pub struct NodeId(usize);
 
 /// The kind of a YAML node, with its data.
 #[derive(Clone, Debug)]
-pub(crate) enum NodeContent<'t> {
+pub enum NodeContent<'t> {
     /// A string, number, Boolean or null.
     Scalar {
         /// The text, after unescaping and line folding.
@@ -52,18 +52,18 @@ pub(crate) enum NodeContent<'t> {
 
 /// An explicit YAML tag, such as `!!str`.
 #[derive(Clone, Debug)]
-pub(crate) struct Tag<'t> {
+pub struct Tag<'t> {
     /// The tag's source text.
-    pub(crate) written: &'t str,
+    pub written: &'t str,
     /// The tag's byte offset in the source text.
-    pub(crate) start: usize,
+    pub start: usize,
     /// The tag's effect on a scalar.
-    pub(crate) kind: TagKind,
+    pub kind: TagKind,
 }
 
 /// How Helm interprets a scalar with this tag.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum TagKind {
+pub enum TagKind {
     /// `!!str`: the scalar is a string, whatever its text.
     Text,
     /// `!!null`: the scalar is null.
@@ -72,6 +72,8 @@ pub(crate) enum TagKind {
     Merge,
     /// `!!binary`, with the decoded string.
     Binary(String),
+    /// A number, a boolean or a time.
+    Typed,
     /// Any other tag.
     Other,
 }
@@ -82,6 +84,7 @@ impl TagKind {
             Some("str") => Self::Text,
             Some("null") => Self::Null,
             Some("merge") => Self::Merge,
+            Some("bool" | "float" | "int" | "timestamp") => Self::Typed,
             Some("binary") => BASE64
                 .decode(text.replace(['\n', '\r'], ""))
                 .map_or(Self::Other, |bytes| {
@@ -95,33 +98,35 @@ impl TagKind {
 
 /// A YAML node and its position in the source text.
 #[derive(Clone, Debug)]
-pub(crate) struct Node<'t> {
-    pub(crate) content: NodeContent<'t>,
+pub struct Node<'t> {
+    /// What it is.
+    pub content: NodeContent<'t>,
     /// The byte offset of the content, after any tag and anchor.
-    pub(crate) start: usize,
+    pub start: usize,
     /// The byte offset after the content. A block collection ends with its last child.
-    pub(crate) end: usize,
-    pub(crate) tag: Option<Box<Tag<'t>>>,
+    pub end: usize,
+    /// Its explicit tag.
+    pub tag: Option<Box<Tag<'t>>>,
     /// The ID of the node's anchor, or 0 if it has none.
-    pub(crate) anchor: usize,
+    pub anchor: usize,
     first: Option<NodeId>,
     next: Option<NodeId>,
 }
 
 impl Node<'_> {
     /// The kind of the node's tag, if it has one.
-    pub(crate) fn tag_kind(&self) -> Option<&TagKind> {
+    pub fn tag_kind(&self) -> Option<&TagKind> {
         self.tag.as_ref().map(|tag| &tag.kind)
     }
 
     /// Whether Helm treats this node as a merge key. An alias of `<<` is an ordinary key.
-    pub(crate) fn is_merge_key(&self) -> bool {
+    pub fn is_merge_key(&self) -> bool {
         matches!(&self.content, NodeContent::Scalar { text, .. } if text == MERGE)
             && (self.is_open() || self.tag_kind() == Some(&TagKind::Merge))
     }
 
     /// Whether this is a plain, untagged scalar, which may resolve to a number, Boolean or null.
-    pub(crate) fn is_open(&self) -> bool {
+    pub fn is_open(&self) -> bool {
         matches!(
             self.content,
             NodeContent::Scalar {
@@ -134,30 +139,21 @@ impl Node<'_> {
 
 /// The nodes of one document.
 #[derive(Debug, Default)]
-pub(crate) struct Document<'t> {
+pub struct Document<'t> {
     nodes: Vec<Node<'t>>,
     anchors: BTreeMap<usize, NodeId>,
     /// Whether the document has aliases or merge keys. If so, it must be expanded before it is
     /// edited, because one piece of text can supply several fields.
-    pub(crate) refers: bool,
+    pub refers: bool,
     /// The line on which the document begins, starting at 1.
-    pub(crate) line: usize,
+    pub line: usize,
+    /// The byte offset at which it starts.
+    pub start: usize,
 }
 
 impl<'t> Document<'t> {
-    /// Creates an empty document that reuses the allocations of `before`.
-    pub(crate) fn reusing(mut before: Self) -> Self {
-        before.nodes.clear();
-        before.anchors.clear();
-        Self {
-            refers: false,
-            line: 1,
-            ..before
-        }
-    }
-
     /// Adds a node that has no tag, anchor or parent yet.
-    pub(crate) fn push(&mut self, content: NodeContent<'t>, start: usize, end: usize) -> NodeId {
+    fn push(&mut self, content: NodeContent<'t>, start: usize, end: usize) -> NodeId {
         let id = NodeId(self.nodes.len());
         self.nodes.push(Node {
             content,
@@ -172,7 +168,7 @@ impl<'t> Document<'t> {
     }
 
     /// Appends `child` to `parent`, after `last`, the parent's current last child.
-    pub(crate) fn link(&mut self, parent: NodeId, last: Option<NodeId>, child: NodeId) {
+    fn link(&mut self, parent: NodeId, last: Option<NodeId>, child: NodeId) {
         match last {
             None => {
                 if let Some(parent) = self.nodes.get_mut(parent.0) {
@@ -189,56 +185,29 @@ impl<'t> Document<'t> {
 
     /// Sets a collection's end offset to that of its last child. Returns `None` if the collection
     /// is empty.
-    pub(crate) fn end_with(&mut self, id: NodeId, last: Option<NodeId>) -> Option<()> {
+    fn end_with(&mut self, id: NodeId, last: Option<NodeId>) -> Option<()> {
         let end = self.node(last?)?.end;
         self.nodes.get_mut(id.0)?.end = end;
         Some(())
     }
 
-    /// Ends a collection at its closing bracket.
-    pub(crate) fn end_at(&mut self, id: NodeId, end: usize) -> Option<()> {
-        self.nodes.get_mut(id.0)?.end = end;
-        Some(())
-    }
-
-    /// Describes every node, so that tests can compare the fast reader's tree with the full
-    /// parser's. It omits offsets that do not matter: those of literal block scalars, and the ends
-    /// of block collections, whose last child may be such a scalar.
-    #[cfg(test)]
-    pub(crate) fn shape(&self) -> Vec<String> {
-        let shape = |node: &Node<'_>| {
-            let place = match node.content {
-                NodeContent::Scalar {
-                    style: ScalarStyle::Literal,
-                    ..
-                } => (0, 0),
-                NodeContent::Mapping { flow: false } | NodeContent::Sequence { flow: false } => {
-                    (node.start, 0)
-                }
-                _ => (node.start, node.end),
-            };
-            let links = (node.first, node.next, node.anchor);
-            format!("{:?} {place:?} {links:?}", node.content)
-        };
-        self.nodes.iter().map(shape).collect()
-    }
-
     /// The root node, or `None` if the document is empty.
-    pub(crate) fn root(&self) -> Option<NodeId> {
+    pub fn root(&self) -> Option<NodeId> {
         (!self.nodes.is_empty()).then_some(NodeId(0))
     }
 
-    pub(crate) fn node(&self, id: NodeId) -> Option<&Node<'t>> {
+    /// The node with this ID.
+    pub fn node(&self, id: NodeId) -> Option<&Node<'t>> {
         self.nodes.get(id.0)
     }
 
     /// Looks up an anchor ID. A redefined anchor name gets a new ID, so each alias is unambiguous.
-    pub(crate) fn anchored(&self, anchor: usize) -> Option<NodeId> {
+    pub fn anchored(&self, anchor: usize) -> Option<NodeId> {
         self.anchors.get(&anchor).copied()
     }
 
     /// The children of a node, in source order.
-    pub(crate) fn children(&self, id: NodeId) -> ChildNodes<'_, 't> {
+    pub fn children(&self, id: NodeId) -> ChildNodes<'_, 't> {
         ChildNodes {
             document: self,
             next: self.node(id).and_then(|node| node.first),
@@ -246,7 +215,7 @@ impl<'t> Document<'t> {
     }
 
     /// The keys and values of a mapping. Empty for other nodes.
-    pub(crate) fn entries(&self, id: NodeId) -> MappingEntries<'_, 't> {
+    pub fn entries(&self, id: NodeId) -> MappingEntries<'_, 't> {
         let mapping = matches!(
             self.node(id).map(|node| &node.content),
             Some(NodeContent::Mapping { .. })
@@ -259,7 +228,7 @@ impl<'t> Document<'t> {
     }
 
     /// The items of a sequence. Empty for other nodes.
-    pub(crate) fn items(&self, id: NodeId) -> ChildNodes<'_, 't> {
+    pub fn items(&self, id: NodeId) -> ChildNodes<'_, 't> {
         let mut children = self.children(id);
         if !self.is_sequence(id) {
             children.next = None;
@@ -268,7 +237,7 @@ impl<'t> Document<'t> {
     }
 
     /// Whether a node is a sequence.
-    pub(crate) fn is_sequence(&self, id: NodeId) -> bool {
+    pub fn is_sequence(&self, id: NodeId) -> bool {
         matches!(
             self.node(id).map(|node| &node.content),
             Some(NodeContent::Sequence { .. })
@@ -276,7 +245,7 @@ impl<'t> Document<'t> {
     }
 
     /// Looks up a key in a mapping. As in Helm, the last of duplicate keys wins.
-    pub(crate) fn get(&self, id: NodeId, key: &str) -> Option<NodeId> {
+    pub fn get(&self, id: NodeId, key: &str) -> Option<NodeId> {
         self.entries(id)
             .filter(|&(name, _)| self.text(name) == Some(key))
             .last()
@@ -284,12 +253,12 @@ impl<'t> Document<'t> {
     }
 
     /// The value at a path of keys.
-    pub(crate) fn find(&self, id: NodeId, path: &[&str]) -> Option<NodeId> {
+    pub fn find(&self, id: NodeId, path: &[&str]) -> Option<NodeId> {
         path.iter().try_fold(id, |id, key| self.get(id, key))
     }
 
     /// The text of a scalar, regardless of its type.
-    pub(crate) fn text(&self, id: NodeId) -> Option<&str> {
+    pub fn text(&self, id: NodeId) -> Option<&str> {
         let node = self.node(id)?;
         match (&node.content, node.tag_kind()) {
             (_, Some(TagKind::Binary(decoded))) => Some(decoded),
@@ -299,30 +268,30 @@ impl<'t> Document<'t> {
     }
 
     /// The text at a path of keys.
-    pub(crate) fn text_at(&self, id: NodeId, path: &[&str]) -> Option<&str> {
+    pub fn text_at(&self, id: NodeId, path: &[&str]) -> Option<&str> {
         self.text(self.find(id, path)?)
     }
 
     /// Whether a node is a YAML null.
-    pub(crate) fn is_null(&self, id: NodeId) -> bool {
+    pub fn is_null(&self, id: NodeId) -> bool {
         self.node(id).is_some_and(|node| {
             (node.is_open() || node.tag_kind() == Some(&TagKind::Null))
-                && self.text(id).is_some_and(scalar::is_null)
+                && self.text(id).is_some_and(|text| resolved(text).is_null())
         })
     }
 
     /// Converts a node to JSON. Aliases and merge keys are not resolved, so a document that has
     /// them must be expanded first.
-    pub(crate) fn value(&self, id: NodeId) -> Value {
+    pub fn value(&self, id: NodeId) -> Value {
         let Some(node) = self.node(id) else {
             return Value::Null;
         };
         match &node.content {
-            NodeContent::Scalar { text, .. } if node.is_open() => scalar::resolve(text),
+            NodeContent::Scalar { text, .. } if node.is_open() => resolved(text),
             NodeContent::Scalar { text, .. } => match node.tag_kind() {
                 None | Some(TagKind::Text) => Value::String(text.clone().into_owned()),
                 Some(TagKind::Binary(decoded)) => Value::String(decoded.clone()),
-                Some(_) => scalar::resolve(text),
+                Some(_) => resolved(text),
             },
             NodeContent::Sequence { .. } => self.items(id).map(|item| self.value(item)).collect(),
             NodeContent::Mapping { .. } => {
@@ -335,7 +304,7 @@ impl<'t> Document<'t> {
 }
 
 /// An iterator over the children of a node.
-pub(crate) struct ChildNodes<'d, 't> {
+pub struct ChildNodes<'d, 't> {
     document: &'d Document<'t>,
     next: Option<NodeId>,
 }
@@ -351,7 +320,7 @@ impl Iterator for ChildNodes<'_, '_> {
 }
 
 /// An iterator over the key-value pairs of a mapping.
-pub(crate) struct MappingEntries<'d, 't>(ChildNodes<'d, 't>);
+pub struct MappingEntries<'d, 't>(ChildNodes<'d, 't>);
 
 impl Iterator for MappingEntries<'_, '_> {
     type Item = (NodeId, NodeId);
@@ -362,16 +331,16 @@ impl Iterator for MappingEntries<'_, '_> {
 }
 
 /// Reads documents one at a time with the full YAML parser.
-pub(crate) struct DocumentReader<'t> {
+pub struct DocumentReader<'t> {
     text: &'t str,
     parser: Parser<'t, StrInput<'t>>,
-    spare: Document<'t>,
     /// The stack of unfinished collections, each with its last child so far.
     open: Vec<(NodeId, Option<NodeId>)>,
 }
 
 impl<'t> DocumentReader<'t> {
-    pub(crate) fn new(text: &'t str) -> Self {
+    /// Starts at the beginning of a text.
+    pub fn new(text: &'t str) -> Self {
         let options = granit_parser::options! {
             emit_comments: false,
             emit_anchor_events: true,
@@ -381,24 +350,23 @@ impl<'t> DocumentReader<'t> {
         Self {
             text,
             parser: Parser::new_from_str_with_options(text, options),
-            spare: Document::default(),
             open: Vec::new(),
         }
     }
 
-    /// Keeps a finished document's allocations for the next one.
-    pub(crate) fn recycle(&mut self, document: Document<'t>) {
-        self.spare = document;
-    }
-
     /// Parses the next document. Returns `None` at the end of the text.
-    pub(crate) fn next_document(&mut self) -> Result<Option<Document<'t>>, ScanError> {
-        let mut document = Document::reusing(std::mem::take(&mut self.spare));
+    pub fn next_document(&mut self) -> Result<Option<Document<'t>>, ScanError> {
+        let mut document = Document::default();
         self.open.clear();
         while let Some(event) = self.parser.next_event() {
             let (event, span) = event?;
             match event {
-                Event::DocumentStart(..) => document.line = span.start.line(),
+                Event::DocumentStart(..) => {
+                    (document.line, document.start) = (
+                        span.start.line(),
+                        span.start.byte_offset().unwrap_or_default(),
+                    )
+                }
                 Event::DocumentEnd => return Ok(Some(document)),
                 Event::StreamEnd => return Ok(None),
                 Event::SequenceEnd | Event::MappingEnd => self.close(&mut document, &span),
@@ -576,6 +544,10 @@ impl<'t> DocumentReader<'t> {
             node.end = span.end.byte_offset().unwrap_or(node.end);
         }
     }
+}
+
+fn resolved(text: &str) -> Value {
+    scalar::resolve(text).unwrap_or_else(|| text.into())
 }
 
 #[cfg(test)]
