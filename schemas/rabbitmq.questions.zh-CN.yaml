@@ -86,7 +86,7 @@ questions:
     max_length: 63
   - variable: clusterAutoscaler
     label: "Cluster Autoscaler"
-    description: "允许 Cluster Autoscaler 驱逐带有临时 emptyDir 卷的 Pod，数据未持久化的 Pod 除外。Auto 适用于 0.6.0 起由 Helm 或 Flux 安装的 Release，单机 Redis 除外。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
+    description: "允许 Cluster Autoscaler 驱逐带有临时 emptyDir 卷的 Pod，数据未持久化的 Pod 除外。Auto 适用于单机 Redis 之外的所有 Chart。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
     group: "常规 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
@@ -607,22 +607,6 @@ questions:
     min: 1
     max: 9000
     show_if: "alerts.enabled=true"
-  - variable: alerts.thresholds.fileDescriptorsPercent
-    label: "阈值：文件描述符使用率 (%)"
-    description: "已打开的文件和套接字占其上限的百分比。更改随升级生效，不重启任何 Pod。"
-    group: "告警 – 高级"
-    type: "int"
-    min: 1
-    max: 99
-    show_if: "alerts.enabled=true"
-  - variable: alerts.thresholds.backlogMessages
-    label: "阈值：消息堆积量"
-    description: "所有队列中等待投递的消息数。更改随升级生效，不重启任何 Pod。"
-    group: "告警 – 高级"
-    type: "int"
-    min: 1
-    max: 1000000000
-    show_if: "alerts.enabled=true"
   - variable: alerts.thresholds.certificateWarningHours
     label: "阈值：证书到期警告 (h)"
     description: "TLS 证书剩余有效期低于此值时发出警告。应短于签发方提前续期的时间。更改随升级生效，不重启任何 Pod。"
@@ -638,6 +622,22 @@ questions:
     type: "int"
     min: 0
     max: 9000
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.fileDescriptorsPercent
+    label: "阈值：文件描述符使用率 (%)"
+    description: "已打开的文件和套接字占其上限的百分比。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 99
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.backlogMessages
+    label: "阈值：消息堆积量"
+    description: "所有队列中等待投递的消息数。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 1000000000
     show_if: "alerts.enabled=true"
   - variable: alerts.webhook.enabled
     label: "启用 Webhook"
@@ -1373,7 +1373,7 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "旧版默认值"
-    description: "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release；在 Argo CD 下，其 Pod 在下次重启时采用新默认值。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
+    description: "像 0.1 版那样保留固定用户 ID 并忽略 global，使其存储卷保持可用。Auto 自动检测此类 Release，但在 Argo CD 下无法检测。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
     group: "平台 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

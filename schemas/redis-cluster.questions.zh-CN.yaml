@@ -75,7 +75,7 @@ questions:
     max_length: 63
   - variable: clusterAutoscaler
     label: "Cluster Autoscaler"
-    description: "允许 Cluster Autoscaler 驱逐带有临时 emptyDir 卷的 Pod，数据未持久化的 Pod 除外。Auto 适用于 0.6.0 起由 Helm 或 Flux 安装的 Release，单机 Redis 除外。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
+    description: "允许 Cluster Autoscaler 驱逐带有临时 emptyDir 卷的 Pod，数据未持久化的 Pod 除外。Auto 适用于单机 Redis 之外的所有 Chart。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "常规 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
@@ -740,22 +740,6 @@ questions:
     min: 1
     max: 9000
     show_if: "alerts.enabled=true"
-  - variable: alerts.thresholds.connectionsPercent
-    label: "阈值：连接使用率 (%)"
-    description: "客户端连接数占 maxclients 的百分比。更改随升级生效，不重启任何 Pod。"
-    group: "告警 – 高级"
-    type: "int"
-    min: 1
-    max: 99
-    show_if: "alerts.enabled=true"
-  - variable: alerts.thresholds.replicationLagSeconds
-    label: "阈值：复制延迟 (s)"
-    description: "距副本上次确认复制流的时间。超过 repl-timeout 后 Redis 会断开该副本。更改随升级生效，不重启任何 Pod。"
-    group: "告警 – 高级"
-    type: "int"
-    min: 1
-    max: 3600
-    show_if: "alerts.enabled=true"
   - variable: alerts.thresholds.certificateWarningHours
     label: "阈值：证书到期警告 (h)"
     description: "TLS 证书剩余有效期低于此值时发出警告。应短于签发方提前续期的时间。更改随升级生效，不重启任何 Pod。"
@@ -771,6 +755,22 @@ questions:
     type: "int"
     min: 0
     max: 9000
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.connectionsPercent
+    label: "阈值：连接使用率 (%)"
+    description: "客户端连接数占 maxclients 的百分比。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 99
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.replicationLagSeconds
+    label: "阈值：复制延迟 (s)"
+    description: "距副本上次确认复制流的时间。超过 repl-timeout 后 Redis 会断开该副本。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 3600
     show_if: "alerts.enabled=true"
   - variable: alerts.webhook.enabled
     label: "启用 Webhook"
@@ -919,6 +919,163 @@ questions:
     group: "Grafana 仪表盘 – 专家"
     type: "map[string]"
     show_if: "grafanaDashboard.enabled=true"
+  - variable: replication.source.type
+    label: "主站点的存储：存储类型"
+    description: "存放备份的存储类型。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制"
+    type: "enum"
+    options: ["S3", "PVC"]
+    show_if: "replication.role=Standby"
+  - variable: replication.source.s3.bucket
+    label: "主站点的存储：S3：存储桶"
+    description: "已有存储桶的名称。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制"
+    type: "string"
+    max_length: 255
+    required: true
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.endpoint
+    label: "主站点的存储：S3：访问端点"
+    description: "S3 API 的 URL，不含存储桶。留空表示 Amazon S3。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制"
+    type: "string"
+    max_length: 255
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.region
+    label: "主站点的存储：S3：区域"
+    description: "存储桶所在的区域。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制"
+    type: "string"
+    min_length: 1
+    max_length: 64
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.authentication
+    label: "主站点的存储：S3：凭据来源"
+    description: "凭据的来源。不会使用实例元数据服务提供的节点凭据。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制"
+    type: "enum"
+    options: ["Secret", "WebIdentity"]
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.secretName
+    label: "主站点的存储：S3：凭据 Secret"
+    description: "包含 AWS_ACCESS_KEY_ID、AWS_SECRET_ACCESS_KEY 及可选 AWS_SESSION_TOKEN 的 Secret。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=Secret"
+  - variable: replication.source.s3.roleArn
+    label: "主站点的存储：S3：角色 ARN"
+    description: "要扮演的角色，须信任 Job 的 ServiceAccount。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制"
+    type: "string"
+    max_length: 2048
+    required: true
+    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=WebIdentity"
+  - variable: replication.source.claimName
+    label: "主站点的存储：PVC 名称"
+    description: "Release 所在命名空间中已有 PVC 的名称。chart 不会删除它。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "replication.role=Standby&&replication.source.type=PVC"
+  - variable: replication.role
+    label: "站点角色"
+    description: "本 Release 的角色。切换时先将主站点改为 Standby，再将备站点改为 Primary。主站点需要启用 backup.continuous。更改会提升或降级站点，所有服务器将同时重启；备站点不为客户端提供服务。"
+    group: "跨站点复制 – 高级"
+    type: "enum"
+    options: ["None", "Primary", "Standby"]
+  - variable: replication.source.s3.addressing
+    label: "主站点的存储：S3：寻址方式"
+    description: "存储桶名称位于路径中还是主机名中。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制 – 高级"
+    type: "enum"
+    options: ["Path", "VirtualHost"]
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.caSecretName
+    label: "主站点的存储：S3：CA Secret"
+    description: "除公共 CA 外，还信任该 Secret 中的 ca.crt。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制 – 高级"
+    type: "string"
+    max_length: 253
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.prefix
+    label: "主站点的存储：路径前缀"
+    description: "存储桶或卷中的目录。备份存放在 PREFIX/NAMESPACE/FULLNAME 下。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制 – 高级"
+    type: "string"
+    max_length: 255
+    show_if: "replication.role=Standby"
+  - variable: replication.primaryRelease
+    label: "主站点 Release"
+    description: "另一站点的 Release，格式为 NAMESPACE/FULLNAME，如 shop/orders-redis-cluster。命名空间和名称与本 Release 相同时留空。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制 – 高级"
+    type: "string"
+    max_length: 127
+    show_if: "replication.role=Standby"
+  - variable: replication.identitySecretName
+    label: "私钥 Secret"
+    description: "键 identity 中存有 age 私钥的 Secret。另一站点的备份已加密时必填。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制 – 高级"
+    type: "string"
+    max_length: 253
+    show_if: "replication.role=Standby"
+  - variable: replication.delayMinutes
+    label: "延迟 (min)"
+    description: "使备站点落后这么久，以便通过提升撤销误操作。必须小于主站点的恢复窗口。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制 – 高级"
+    type: "int"
+    min: 0
+    max: 10080
+    show_if: "replication.role=Standby"
+  - variable: replication.source.s3.stsEndpoint
+    label: "主站点的存储：S3：STS 端点"
+    description: "令牌服务的 URL。留空时使用 endpoint，若其也为空则使用该区域的 AWS STS。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制 – 专家"
+    type: "string"
+    max_length: 255
+    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=WebIdentity"
+  - variable: replication.source.s3.audience
+    label: "主站点的存储：S3：令牌受众"
+    description: "投射的 ServiceAccount 令牌的 audience。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制 – 专家"
+    type: "string"
+    min_length: 1
+    max_length: 255
+    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=WebIdentity"
+  - variable: replication.source.s3.proxyUrl
+    label: "主站点的存储：S3：代理 URL"
+    description: "S3 和 STS 请求使用的 HTTP 代理地址，不含凭据。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制 – 专家"
+    type: "string"
+    max_length: 255
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.checksum
+    label: "主站点的存储：S3：上传校验和"
+    description: "上传请求的校验和请求头。启用对象锁定的存储桶要求提供，部分服务则会拒绝。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制 – 专家"
+    type: "enum"
+    options: ["Auto", "SHA256", "None"]
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.forcePromotion
+    label: "强制提升"
+    description: "不检查原主站点直接提升。即确认已没有客户端能向其写入，且其尚未复制的写入可以丢失。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制 – 专家"
+    type: "boolean"
+    if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
+  - variable: replication.promoteAt
+    label: "提升时间点"
+    description: "强制提升时数据停在该时刻，如 2026-01-31T14:02:30Z，之后的写入被舍弃。留空则应用全部记录。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制 – 专家"
+    type: "string"
+    if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
+  - variable: replication.discardLocalData
+    label: "丢弃本地数据"
+    description: "允许备站点覆盖主站点上没有的数据，例如强制提升后原主站点重新加入时。仅确认一次同步。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制 – 专家"
+    type: "boolean"
+    if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
   - variable: zones.enabled
     label: "跨可用区部署"
     description: "按节点标签 topology.kubernetes.io/zone 均匀分布 Pod，并拒绝无法承受单个可用区故障的布局。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
@@ -1455,167 +1612,10 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "旧版默认值"
-    description: "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release；在 Argo CD 下，其 Pod 在下次重启时采用新默认值。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
+    description: "像 0.1 版那样保留固定用户 ID 并忽略 global，使其存储卷保持可用。Auto 自动检测此类 Release，但在 Argo CD 下无法检测。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "平台 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
-  - variable: replication.source.type
-    label: "主站点的存储：存储类型"
-    description: "存放备份的存储类型。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制"
-    type: "enum"
-    options: ["S3", "PVC"]
-    show_if: "replication.role=Standby"
-  - variable: replication.source.s3.bucket
-    label: "主站点的存储：S3：存储桶"
-    description: "已有存储桶的名称。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制"
-    type: "string"
-    max_length: 255
-    required: true
-    show_if: "replication.role=Standby&&replication.source.type=S3"
-  - variable: replication.source.s3.endpoint
-    label: "主站点的存储：S3：访问端点"
-    description: "S3 API 的 URL，不含存储桶。留空表示 Amazon S3。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制"
-    type: "string"
-    max_length: 255
-    show_if: "replication.role=Standby&&replication.source.type=S3"
-  - variable: replication.source.s3.region
-    label: "主站点的存储：S3：区域"
-    description: "存储桶所在的区域。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制"
-    type: "string"
-    min_length: 1
-    max_length: 64
-    show_if: "replication.role=Standby&&replication.source.type=S3"
-  - variable: replication.source.s3.authentication
-    label: "主站点的存储：S3：凭据来源"
-    description: "凭据的来源。不会使用实例元数据服务提供的节点凭据。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制"
-    type: "enum"
-    options: ["Secret", "WebIdentity"]
-    show_if: "replication.role=Standby&&replication.source.type=S3"
-  - variable: replication.source.s3.secretName
-    label: "主站点的存储：S3：凭据 Secret"
-    description: "包含 AWS_ACCESS_KEY_ID、AWS_SECRET_ACCESS_KEY 及可选 AWS_SESSION_TOKEN 的 Secret。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制"
-    type: "string"
-    max_length: 253
-    required: true
-    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=Secret"
-  - variable: replication.source.s3.roleArn
-    label: "主站点的存储：S3：角色 ARN"
-    description: "要扮演的角色，须信任 Job 的 ServiceAccount。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制"
-    type: "string"
-    max_length: 2048
-    required: true
-    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=WebIdentity"
-  - variable: replication.source.claimName
-    label: "主站点的存储：PVC 名称"
-    description: "Release 所在命名空间中已有 PVC 的名称。chart 不会删除它。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制"
-    type: "string"
-    max_length: 253
-    required: true
-    show_if: "replication.role=Standby&&replication.source.type=PVC"
-  - variable: replication.role
-    label: "站点角色"
-    description: "本 Release 的角色。切换时先将主站点改为 Standby，再将备站点改为 Primary。主站点需要启用 backup.continuous。更改会提升或降级站点，所有服务器将同时重启；备站点不为客户端提供服务。"
-    group: "跨站点复制 – 高级"
-    type: "enum"
-    options: ["None", "Primary", "Standby"]
-  - variable: replication.source.s3.addressing
-    label: "主站点的存储：S3：寻址方式"
-    description: "存储桶名称位于路径中还是主机名中。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制 – 高级"
-    type: "enum"
-    options: ["Path", "VirtualHost"]
-    show_if: "replication.role=Standby&&replication.source.type=S3"
-  - variable: replication.source.s3.caSecretName
-    label: "主站点的存储：S3：CA Secret"
-    description: "除公共 CA 外，还信任该 Secret 中的 ca.crt。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制 – 高级"
-    type: "string"
-    max_length: 253
-    show_if: "replication.role=Standby&&replication.source.type=S3"
-  - variable: replication.source.prefix
-    label: "主站点的存储：路径前缀"
-    description: "存储桶或卷中的目录。备份存放在 PREFIX/NAMESPACE/FULLNAME 下。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制 – 高级"
-    type: "string"
-    max_length: 255
-    show_if: "replication.role=Standby"
-  - variable: replication.primaryRelease
-    label: "主站点 Release"
-    description: "另一站点的 Release，格式为 NAMESPACE/FULLNAME，如 shop/orders-redis-cluster。命名空间和名称与本 Release 相同时留空。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制 – 高级"
-    type: "string"
-    max_length: 127
-    show_if: "replication.role=Standby"
-  - variable: replication.identitySecretName
-    label: "私钥 Secret"
-    description: "键 identity 中存有 age 私钥的 Secret。另一站点的备份已加密时必填。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制 – 高级"
-    type: "string"
-    max_length: 253
-    show_if: "replication.role=Standby"
-  - variable: replication.delayMinutes
-    label: "延迟 (min)"
-    description: "使备站点落后这么久，以便通过提升撤销误操作。必须小于主站点的恢复窗口。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制 – 高级"
-    type: "int"
-    min: 0
-    max: 10080
-    show_if: "replication.role=Standby"
-  - variable: replication.source.s3.stsEndpoint
-    label: "主站点的存储：S3：STS 端点"
-    description: "令牌服务的 URL。留空时使用 endpoint，若其也为空则使用该区域的 AWS STS。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制 – 专家"
-    type: "string"
-    max_length: 255
-    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=WebIdentity"
-  - variable: replication.source.s3.audience
-    label: "主站点的存储：S3：令牌受众"
-    description: "投射的 ServiceAccount 令牌的 audience。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制 – 专家"
-    type: "string"
-    min_length: 1
-    max_length: 255
-    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=WebIdentity"
-  - variable: replication.source.s3.proxyUrl
-    label: "主站点的存储：S3：代理 URL"
-    description: "S3 和 STS 请求使用的 HTTP 代理地址，不含凭据。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制 – 专家"
-    type: "string"
-    max_length: 255
-    show_if: "replication.role=Standby&&replication.source.type=S3"
-  - variable: replication.source.s3.checksum
-    label: "主站点的存储：S3：上传校验和"
-    description: "上传请求的校验和请求头。启用对象锁定的存储桶要求提供，部分服务则会拒绝。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制 – 专家"
-    type: "enum"
-    options: ["Auto", "SHA256", "None"]
-    show_if: "replication.role=Standby&&replication.source.type=S3"
-  - variable: replication.forcePromotion
-    label: "强制提升"
-    description: "不检查原主站点直接提升。即确认已没有客户端能向其写入，且其尚未复制的写入可以丢失。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制 – 专家"
-    type: "boolean"
-    if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
-  - variable: replication.promoteAt
-    label: "提升时间点"
-    description: "强制提升时数据停在该时刻，如 2026-01-31T14:02:30Z，之后的写入被舍弃。留空则应用全部记录。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制 – 专家"
-    type: "string"
-    if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
-  - variable: replication.discardLocalData
-    label: "丢弃本地数据"
-    description: "允许备站点覆盖主站点上没有的数据，例如强制提升后原主站点重新加入时。仅确认一次同步。更改随升级生效，不重启任何 Pod。"
-    group: "跨站点复制 – 专家"
-    type: "boolean"
-    if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
   - variable: connectionSecret.enabled
     label: "创建连接 Secret"
     description: "创建名为 FULLNAME-connection 的 Secret，包含主机、端口、用户名、密码和 URI，并随密码轮换更新。更改随升级生效，不重启任何 Pod。"

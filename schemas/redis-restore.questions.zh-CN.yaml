@@ -385,7 +385,7 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "旧版默认值"
-    description: "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release；在 Argo CD 下，其 Pod 在下次重启时采用新默认值。更改随升级生效，不重启任何 Pod。"
+    description: "像 0.1 版那样保留固定用户 ID 并忽略 global，使其存储卷保持可用。Auto 自动检测此类 Release，但在 Argo CD 下无法检测。更改随升级生效，不重启任何 Pod。"
     group: "平台 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

@@ -82,7 +82,7 @@ questions:
     max_length: 63
   - variable: clusterAutoscaler
     label: "Cluster Autoscaler"
-    description: "允许 Cluster Autoscaler 驱逐带有临时 emptyDir 卷的 Pod，数据未持久化的 Pod 除外。Auto 适用于 0.6.0 起由 Helm 或 Flux 安装的 Release，单机 Redis 除外。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
+    description: "允许 Cluster Autoscaler 驱逐带有临时 emptyDir 卷的 Pod，数据未持久化的 Pod 除外。Auto 适用于单机 Redis 之外的所有 Chart。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "常规 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
@@ -1055,22 +1055,6 @@ questions:
     min: 1
     max: 9000
     show_if: "alerts.enabled=true"
-  - variable: alerts.thresholds.connectionsPercent
-    label: "阈值：连接使用率 (%)"
-    description: "客户端连接数占 maxclients 的百分比。更改随升级生效，不重启任何 Pod。"
-    group: "告警 – 高级"
-    type: "int"
-    min: 1
-    max: 99
-    show_if: "alerts.enabled=true"
-  - variable: alerts.thresholds.replicationLagSeconds
-    label: "阈值：复制延迟 (s)"
-    description: "距副本上次确认复制流的时间。超过 repl-timeout 后 Redis 会断开该副本。更改随升级生效，不重启任何 Pod。"
-    group: "告警 – 高级"
-    type: "int"
-    min: 1
-    max: 3600
-    show_if: "alerts.enabled=true"
   - variable: alerts.thresholds.certificateWarningHours
     label: "阈值：证书到期警告 (h)"
     description: "TLS 证书剩余有效期低于此值时发出警告。应短于签发方提前续期的时间。更改随升级生效，不重启任何 Pod。"
@@ -1086,6 +1070,22 @@ questions:
     type: "int"
     min: 0
     max: 9000
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.connectionsPercent
+    label: "阈值：连接使用率 (%)"
+    description: "客户端连接数占 maxclients 的百分比。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 99
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.replicationLagSeconds
+    label: "阈值：复制延迟 (s)"
+    description: "距副本上次确认复制流的时间。超过 repl-timeout 后 Redis 会断开该副本。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 3600
     show_if: "alerts.enabled=true"
   - variable: alerts.webhook.enabled
     label: "启用 Webhook"
@@ -1829,7 +1829,7 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "旧版默认值"
-    description: "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release；在 Argo CD 下，其 Pod 在下次重启时采用新默认值。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
+    description: "像 0.1 版那样保留固定用户 ID 并忽略 global，使其存储卷保持可用。Auto 自动检测此类 Release，但在 Argo CD 下无法检测。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "平台 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

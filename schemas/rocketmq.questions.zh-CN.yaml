@@ -68,7 +68,7 @@ questions:
     max_length: 63
   - variable: clusterAutoscaler
     label: "Cluster Autoscaler"
-    description: "允许 Cluster Autoscaler 驱逐带有临时 emptyDir 卷的 Pod，数据未持久化的 Pod 除外。Auto 适用于 0.6.0 起由 Helm 或 Flux 安装的 Release，单机 Redis 除外。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    description: "允许 Cluster Autoscaler 驱逐带有临时 emptyDir 卷的 Pod，数据未持久化的 Pod 除外。Auto 适用于单机 Redis 之外的所有 Chart。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
     group: "常规 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
@@ -1393,6 +1393,22 @@ questions:
     min: 1
     max: 9000
     show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.certificateWarningHours
+    label: "阈值：证书到期警告 (h)"
+    description: "TLS 证书剩余有效期低于此值时发出警告。应短于签发方提前续期的时间。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 9000
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.certificateCriticalHours
+    label: "阈值：证书到期严重告警 (h)"
+    description: "TLS 证书剩余有效期低于此值时发出严重告警。设为 0 则在证书过期后才告警。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 0
+    max: 9000
+    show_if: "alerts.enabled=true"
   - variable: alerts.thresholds.consumerLagMessages
     label: "阈值：消费堆积量"
     description: "消费组在单个 Topic 上尚未消费的消息数。更改随升级生效，不重启任何 Pod。"
@@ -1424,22 +1440,6 @@ questions:
     type: "int"
     min: 1
     max: 65536
-    show_if: "alerts.enabled=true"
-  - variable: alerts.thresholds.certificateWarningHours
-    label: "阈值：证书到期警告 (h)"
-    description: "TLS 证书剩余有效期低于此值时发出警告。应短于签发方提前续期的时间。更改随升级生效，不重启任何 Pod。"
-    group: "告警 – 高级"
-    type: "int"
-    min: 1
-    max: 9000
-    show_if: "alerts.enabled=true"
-  - variable: alerts.thresholds.certificateCriticalHours
-    label: "阈值：证书到期严重告警 (h)"
-    description: "TLS 证书剩余有效期低于此值时发出严重告警。设为 0 则在证书过期后才告警。更改随升级生效，不重启任何 Pod。"
-    group: "告警 – 高级"
-    type: "int"
-    min: 0
-    max: 9000
     show_if: "alerts.enabled=true"
   - variable: alerts.webhook.enabled
     label: "启用 Webhook"
@@ -2116,7 +2116,7 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "旧版默认值"
-    description: "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release；在 Argo CD 下，其 Pod 在下次重启时采用新默认值。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    description: "像 0.1 版那样保留固定用户 ID 并忽略 global，使其存储卷保持可用。Auto 自动检测此类 Release，但在 Argo CD 下无法检测。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
     group: "平台 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

@@ -333,19 +333,19 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "Legacy defaults"
-    description: "Keep short image names and fixed user IDs, and ignore global, so that a release from an older chart upgrades without a restart. Auto detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Keep fixed user IDs and ignore global, as version 0.1 did, so that its volumes stay usable. Auto detects such releases, except under Argo CD. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: fleet.name
     label: "Name of this cluster"
-    description: "Name of the cluster that the console runs in. Printed commands use it as the kubeconfig context. Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    description: "Name of the cluster that the console runs in. Printed commands use it as the kubeconfig context. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Fleet – Advanced"
     type: "string"
     max_length: 100
   - variable: fleet.site
     label: "Site of this cluster"
-    description: "Region or data center of the cluster that the console runs in. Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    description: "Region or data center of the cluster that the console runs in. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Fleet – Advanced"
     type: "string"
     max_length: 63

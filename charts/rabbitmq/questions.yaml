@@ -86,7 +86,7 @@ questions:
     max_length: 63
   - variable: clusterAutoscaler
     label: "Cluster Autoscaler"
-    description: "Let Cluster Autoscaler evict pods although they have temporary emptyDir volumes. Pods without persistent data stay. Auto applies to releases that Helm or Flux has installed since version 0.6.0, except for standalone Redis. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Let Cluster Autoscaler evict pods although they have temporary emptyDir volumes. Pods without persistent data stay. Auto applies to every chart except standalone Redis. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "General – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
@@ -607,22 +607,6 @@ questions:
     min: 1
     max: 9000
     show_if: "alerts.enabled=true"
-  - variable: alerts.thresholds.fileDescriptorsPercent
-    label: "Thresholds: File descriptor usage (%)"
-    description: "Open files and sockets, as a percentage of their limit. Changes apply without a restart."
-    group: "Alerts – Advanced"
-    type: "int"
-    min: 1
-    max: 99
-    show_if: "alerts.enabled=true"
-  - variable: alerts.thresholds.backlogMessages
-    label: "Thresholds: Backlog"
-    description: "Messages that wait for delivery in all queues. Changes apply without a restart."
-    group: "Alerts – Advanced"
-    type: "int"
-    min: 1
-    max: 1000000000
-    show_if: "alerts.enabled=true"
   - variable: alerts.thresholds.certificateWarningHours
     label: "Thresholds: Certificate warning (h)"
     description: "Remaining validity of the TLS certificate below which a warning fires. Keep it shorter than the issuer's renewal period. Changes apply without a restart."
@@ -638,6 +622,22 @@ questions:
     type: "int"
     min: 0
     max: 9000
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.fileDescriptorsPercent
+    label: "Thresholds: File descriptor usage (%)"
+    description: "Open files and sockets, as a percentage of their limit. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 99
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.backlogMessages
+    label: "Thresholds: Backlog"
+    description: "Messages that wait for delivery in all queues. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 1000000000
     show_if: "alerts.enabled=true"
   - variable: alerts.webhook.enabled
     label: "Enable webhook"
@@ -1373,7 +1373,7 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "Legacy defaults"
-    description: "Keep short image names and fixed user IDs, and ignore global, so that a release from an older chart upgrades without a restart. Auto detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Keep fixed user IDs and ignore global, as version 0.1 did, so that its volumes stay usable. Auto detects such releases, except under Argo CD. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

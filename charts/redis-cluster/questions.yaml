@@ -75,7 +75,7 @@ questions:
     max_length: 63
   - variable: clusterAutoscaler
     label: "Cluster Autoscaler"
-    description: "Let Cluster Autoscaler evict pods although they have temporary emptyDir volumes. Pods without persistent data stay. Auto applies to releases that Helm or Flux has installed since version 0.6.0, except for standalone Redis. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Let Cluster Autoscaler evict pods although they have temporary emptyDir volumes. Pods without persistent data stay. Auto applies to every chart except standalone Redis. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "General – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
@@ -740,22 +740,6 @@ questions:
     min: 1
     max: 9000
     show_if: "alerts.enabled=true"
-  - variable: alerts.thresholds.connectionsPercent
-    label: "Thresholds: Connection usage (%)"
-    description: "Connected clients, as a percentage of maxclients. Changes apply without a restart."
-    group: "Alerts – Advanced"
-    type: "int"
-    min: 1
-    max: 99
-    show_if: "alerts.enabled=true"
-  - variable: alerts.thresholds.replicationLagSeconds
-    label: "Thresholds: Replication lag (s)"
-    description: "Time since a replica last acknowledged the replication stream. Redis disconnects it after repl-timeout. Changes apply without a restart."
-    group: "Alerts – Advanced"
-    type: "int"
-    min: 1
-    max: 3600
-    show_if: "alerts.enabled=true"
   - variable: alerts.thresholds.certificateWarningHours
     label: "Thresholds: Certificate warning (h)"
     description: "Remaining validity of the TLS certificate below which a warning fires. Keep it shorter than the issuer's renewal period. Changes apply without a restart."
@@ -771,6 +755,22 @@ questions:
     type: "int"
     min: 0
     max: 9000
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.connectionsPercent
+    label: "Thresholds: Connection usage (%)"
+    description: "Connected clients, as a percentage of maxclients. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 99
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.replicationLagSeconds
+    label: "Thresholds: Replication lag (s)"
+    description: "Time since a replica last acknowledged the replication stream. Redis disconnects it after repl-timeout. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 3600
     show_if: "alerts.enabled=true"
   - variable: alerts.webhook.enabled
     label: "Enable webhook"
@@ -919,6 +919,163 @@ questions:
     group: "Grafana dashboard – Expert"
     type: "map[string]"
     show_if: "grafanaDashboard.enabled=true"
+  - variable: replication.source.type
+    label: "Primary's storage: Storage type"
+    description: "Kind of storage that holds the backups. Changes apply without a restart."
+    group: "Cross-site replication"
+    type: "enum"
+    options: ["S3", "PVC"]
+    show_if: "replication.role=Standby"
+  - variable: replication.source.s3.bucket
+    label: "Primary's storage: S3: Bucket"
+    description: "Name of an existing bucket. Changes apply without a restart."
+    group: "Cross-site replication"
+    type: "string"
+    max_length: 255
+    required: true
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.endpoint
+    label: "Primary's storage: S3: Endpoint"
+    description: "URL of the S3 API, without the bucket. Leave empty for Amazon S3. Changes apply without a restart."
+    group: "Cross-site replication"
+    type: "string"
+    max_length: 255
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.region
+    label: "Primary's storage: S3: Region"
+    description: "Region of the bucket. Changes apply without a restart."
+    group: "Cross-site replication"
+    type: "string"
+    min_length: 1
+    max_length: 64
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.authentication
+    label: "Primary's storage: S3: Credentials source"
+    description: "Source of the credentials. Node credentials from an instance metadata service are never used. Changes apply without a restart."
+    group: "Cross-site replication"
+    type: "enum"
+    options: ["Secret", "WebIdentity"]
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.secretName
+    label: "Primary's storage: S3: Credentials Secret"
+    description: "Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. Changes apply without a restart."
+    group: "Cross-site replication"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=Secret"
+  - variable: replication.source.s3.roleArn
+    label: "Primary's storage: S3: Role ARN"
+    description: "Role to assume. It must trust the Job's ServiceAccount. Changes apply without a restart."
+    group: "Cross-site replication"
+    type: "string"
+    max_length: 2048
+    required: true
+    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=WebIdentity"
+  - variable: replication.source.claimName
+    label: "Primary's storage: PVC name"
+    description: "Name of an existing PVC in the release's namespace. The chart never deletes it. Changes apply without a restart."
+    group: "Cross-site replication"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "replication.role=Standby&&replication.source.type=PVC"
+  - variable: replication.role
+    label: "Site role"
+    description: "Role of this release. To switch over, first make the primary a standby, then make the standby a primary. A primary needs backup.continuous. Changing this promotes or demotes the site, which restarts every server at once; a standby serves no clients."
+    group: "Cross-site replication – Advanced"
+    type: "enum"
+    options: ["None", "Primary", "Standby"]
+  - variable: replication.source.s3.addressing
+    label: "Primary's storage: S3: Addressing style"
+    description: "Whether the bucket is part of the path or of the host name. Changes apply without a restart."
+    group: "Cross-site replication – Advanced"
+    type: "enum"
+    options: ["Path", "VirtualHost"]
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.caSecretName
+    label: "Primary's storage: S3: CA Secret"
+    description: "Secret whose ca.crt is trusted in addition to the public CAs. Changes apply without a restart."
+    group: "Cross-site replication – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.prefix
+    label: "Primary's storage: Path prefix"
+    description: "Directory in the bucket or volume. Backups are stored under PREFIX/NAMESPACE/FULLNAME. Changes apply without a restart."
+    group: "Cross-site replication – Advanced"
+    type: "string"
+    max_length: 255
+    show_if: "replication.role=Standby"
+  - variable: replication.primaryRelease
+    label: "Primary release"
+    description: "The release at the other site, as NAMESPACE/FULLNAME, such as shop/orders-redis-cluster. Leave empty if it has the same namespace and name as this one. Changes apply without a restart."
+    group: "Cross-site replication – Advanced"
+    type: "string"
+    max_length: 127
+    show_if: "replication.role=Standby"
+  - variable: replication.identitySecretName
+    label: "Private key Secret"
+    description: "Secret whose key identity holds the age private key. Required if the other site encrypts its backups. Changes apply without a restart."
+    group: "Cross-site replication – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "replication.role=Standby"
+  - variable: replication.delayMinutes
+    label: "Delay (min)"
+    description: "Keep the standby this far behind, so that a promotion can undo a mistake. It must be less than the primary's recovery window. Changes apply without a restart."
+    group: "Cross-site replication – Advanced"
+    type: "int"
+    min: 0
+    max: 10080
+    show_if: "replication.role=Standby"
+  - variable: replication.source.s3.stsEndpoint
+    label: "Primary's storage: S3: STS endpoint"
+    description: "URL of the token service. Leave empty to use endpoint if that is set, or else AWS STS in the region. Changes apply without a restart."
+    group: "Cross-site replication – Expert"
+    type: "string"
+    max_length: 255
+    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=WebIdentity"
+  - variable: replication.source.s3.audience
+    label: "Primary's storage: S3: Token audience"
+    description: "Audience of the projected ServiceAccount token. Changes apply without a restart."
+    group: "Cross-site replication – Expert"
+    type: "string"
+    min_length: 1
+    max_length: 255
+    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=WebIdentity"
+  - variable: replication.source.s3.proxyUrl
+    label: "Primary's storage: S3: Proxy URL"
+    description: "URL of an HTTP proxy for S3 and STS requests, without credentials. Changes apply without a restart."
+    group: "Cross-site replication – Expert"
+    type: "string"
+    max_length: 255
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.source.s3.checksum
+    label: "Primary's storage: S3: Upload checksum"
+    description: "Checksum header of uploads. Buckets with Object Lock require one, and some services reject it. Changes apply without a restart."
+    group: "Cross-site replication – Expert"
+    type: "enum"
+    options: ["Auto", "SHA256", "None"]
+    show_if: "replication.role=Standby&&replication.source.type=S3"
+  - variable: replication.forcePromotion
+    label: "Force promotion"
+    description: "Promote without checking the old primary. This confirms that no client can write to it, and that its unreplicated writes may be lost. Changes apply without a restart."
+    group: "Cross-site replication – Expert"
+    type: "boolean"
+    if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
+  - variable: replication.promoteAt
+    label: "Promotion time"
+    description: "Stop a forced promotion at this time, such as 2026-01-31T14:02:30Z. Later writes are left out. Empty applies the whole recording. Changes apply without a restart."
+    group: "Cross-site replication – Expert"
+    type: "string"
+    if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
+  - variable: replication.discardLocalData
+    label: "Discard local data"
+    description: "Let a standby replace data that its primary does not have, as when the old primary rejoins after a forced promotion. It confirms one sync. Changes apply without a restart."
+    group: "Cross-site replication – Expert"
+    type: "boolean"
+    if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
   - variable: zones.enabled
     label: "Spread across zones"
     description: "Spread pods evenly by the node label topology.kubernetes.io/zone, and refuse a layout that cannot survive the loss of a zone. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
@@ -1455,167 +1612,10 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "Legacy defaults"
-    description: "Keep short image names and fixed user IDs, and ignore global, so that a release from an older chart upgrades without a restart. Auto detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Keep fixed user IDs and ignore global, as version 0.1 did, so that its volumes stay usable. Auto detects such releases, except under Argo CD. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
-  - variable: replication.source.type
-    label: "Primary's storage: Storage type"
-    description: "Kind of storage that holds the backups. Changes apply without a restart."
-    group: "Cross-site replication"
-    type: "enum"
-    options: ["S3", "PVC"]
-    show_if: "replication.role=Standby"
-  - variable: replication.source.s3.bucket
-    label: "Primary's storage: S3: Bucket"
-    description: "Name of an existing bucket. Changes apply without a restart."
-    group: "Cross-site replication"
-    type: "string"
-    max_length: 255
-    required: true
-    show_if: "replication.role=Standby&&replication.source.type=S3"
-  - variable: replication.source.s3.endpoint
-    label: "Primary's storage: S3: Endpoint"
-    description: "URL of the S3 API, without the bucket. Leave empty for Amazon S3. Changes apply without a restart."
-    group: "Cross-site replication"
-    type: "string"
-    max_length: 255
-    show_if: "replication.role=Standby&&replication.source.type=S3"
-  - variable: replication.source.s3.region
-    label: "Primary's storage: S3: Region"
-    description: "Region of the bucket. Changes apply without a restart."
-    group: "Cross-site replication"
-    type: "string"
-    min_length: 1
-    max_length: 64
-    show_if: "replication.role=Standby&&replication.source.type=S3"
-  - variable: replication.source.s3.authentication
-    label: "Primary's storage: S3: Credentials source"
-    description: "Source of the credentials. Node credentials from an instance metadata service are never used. Changes apply without a restart."
-    group: "Cross-site replication"
-    type: "enum"
-    options: ["Secret", "WebIdentity"]
-    show_if: "replication.role=Standby&&replication.source.type=S3"
-  - variable: replication.source.s3.secretName
-    label: "Primary's storage: S3: Credentials Secret"
-    description: "Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. Changes apply without a restart."
-    group: "Cross-site replication"
-    type: "string"
-    max_length: 253
-    required: true
-    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=Secret"
-  - variable: replication.source.s3.roleArn
-    label: "Primary's storage: S3: Role ARN"
-    description: "Role to assume. It must trust the Job's ServiceAccount. Changes apply without a restart."
-    group: "Cross-site replication"
-    type: "string"
-    max_length: 2048
-    required: true
-    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=WebIdentity"
-  - variable: replication.source.claimName
-    label: "Primary's storage: PVC name"
-    description: "Name of an existing PVC in the release's namespace. The chart never deletes it. Changes apply without a restart."
-    group: "Cross-site replication"
-    type: "string"
-    max_length: 253
-    required: true
-    show_if: "replication.role=Standby&&replication.source.type=PVC"
-  - variable: replication.role
-    label: "Site role"
-    description: "Role of this release. To switch over, first make the primary a standby, then make the standby a primary. A primary needs backup.continuous. Changing this promotes or demotes the site, which restarts every server at once; a standby serves no clients."
-    group: "Cross-site replication – Advanced"
-    type: "enum"
-    options: ["None", "Primary", "Standby"]
-  - variable: replication.source.s3.addressing
-    label: "Primary's storage: S3: Addressing style"
-    description: "Whether the bucket is part of the path or of the host name. Changes apply without a restart."
-    group: "Cross-site replication – Advanced"
-    type: "enum"
-    options: ["Path", "VirtualHost"]
-    show_if: "replication.role=Standby&&replication.source.type=S3"
-  - variable: replication.source.s3.caSecretName
-    label: "Primary's storage: S3: CA Secret"
-    description: "Secret whose ca.crt is trusted in addition to the public CAs. Changes apply without a restart."
-    group: "Cross-site replication – Advanced"
-    type: "string"
-    max_length: 253
-    show_if: "replication.role=Standby&&replication.source.type=S3"
-  - variable: replication.source.prefix
-    label: "Primary's storage: Path prefix"
-    description: "Directory in the bucket or volume. Backups are stored under PREFIX/NAMESPACE/FULLNAME. Changes apply without a restart."
-    group: "Cross-site replication – Advanced"
-    type: "string"
-    max_length: 255
-    show_if: "replication.role=Standby"
-  - variable: replication.primaryRelease
-    label: "Primary release"
-    description: "The release at the other site, as NAMESPACE/FULLNAME, such as shop/orders-redis-cluster. Leave empty if it has the same namespace and name as this one. Changes apply without a restart."
-    group: "Cross-site replication – Advanced"
-    type: "string"
-    max_length: 127
-    show_if: "replication.role=Standby"
-  - variable: replication.identitySecretName
-    label: "Private key Secret"
-    description: "Secret whose key identity holds the age private key. Required if the other site encrypts its backups. Changes apply without a restart."
-    group: "Cross-site replication – Advanced"
-    type: "string"
-    max_length: 253
-    show_if: "replication.role=Standby"
-  - variable: replication.delayMinutes
-    label: "Delay (min)"
-    description: "Keep the standby this far behind, so that a promotion can undo a mistake. It must be less than the primary's recovery window. Changes apply without a restart."
-    group: "Cross-site replication – Advanced"
-    type: "int"
-    min: 0
-    max: 10080
-    show_if: "replication.role=Standby"
-  - variable: replication.source.s3.stsEndpoint
-    label: "Primary's storage: S3: STS endpoint"
-    description: "URL of the token service. Leave empty to use endpoint if that is set, or else AWS STS in the region. Changes apply without a restart."
-    group: "Cross-site replication – Expert"
-    type: "string"
-    max_length: 255
-    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=WebIdentity"
-  - variable: replication.source.s3.audience
-    label: "Primary's storage: S3: Token audience"
-    description: "Audience of the projected ServiceAccount token. Changes apply without a restart."
-    group: "Cross-site replication – Expert"
-    type: "string"
-    min_length: 1
-    max_length: 255
-    show_if: "replication.role=Standby&&replication.source.type=S3&&replication.source.s3.authentication=WebIdentity"
-  - variable: replication.source.s3.proxyUrl
-    label: "Primary's storage: S3: Proxy URL"
-    description: "URL of an HTTP proxy for S3 and STS requests, without credentials. Changes apply without a restart."
-    group: "Cross-site replication – Expert"
-    type: "string"
-    max_length: 255
-    show_if: "replication.role=Standby&&replication.source.type=S3"
-  - variable: replication.source.s3.checksum
-    label: "Primary's storage: S3: Upload checksum"
-    description: "Checksum header of uploads. Buckets with Object Lock require one, and some services reject it. Changes apply without a restart."
-    group: "Cross-site replication – Expert"
-    type: "enum"
-    options: ["Auto", "SHA256", "None"]
-    show_if: "replication.role=Standby&&replication.source.type=S3"
-  - variable: replication.forcePromotion
-    label: "Force promotion"
-    description: "Promote without checking the old primary. This confirms that no client can write to it, and that its unreplicated writes may be lost. Changes apply without a restart."
-    group: "Cross-site replication – Expert"
-    type: "boolean"
-    if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
-  - variable: replication.promoteAt
-    label: "Promotion time"
-    description: "Stop a forced promotion at this time, such as 2026-01-31T14:02:30Z. Later writes are left out. Empty applies the whole recording. Changes apply without a restart."
-    group: "Cross-site replication – Expert"
-    type: "string"
-    if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
-  - variable: replication.discardLocalData
-    label: "Discard local data"
-    description: "Let a standby replace data that its primary does not have, as when the old primary rejoins after a forced promotion. It confirms one sync. Changes apply without a restart."
-    group: "Cross-site replication – Expert"
-    type: "boolean"
-    if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
   - variable: connectionSecret.enabled
     label: "Create a connection Secret"
     description: "Create the Secret FULLNAME-connection with the host, port, username, password and URI. It follows password rotation. Changes apply without a restart."

@@ -413,17 +413,17 @@ alerts:
     # Time since the last successful backup. Must exceed the interval of the backup schedule. Unit: h.
     # Allowed: 1 to 9000.
     backupAgeHours: 26
-    # Connected clients, as a percentage of `maxclients`. Unit: %. Allowed: 1 to 99.
-    connectionsPercent: 80
-    # Time since a replica last acknowledged the replication stream. Redis disconnects it after
-    # `repl-timeout`. Unit: s. Allowed: 1 to 3600.
-    replicationLagSeconds: 10
     # Remaining validity of the TLS certificate below which a warning fires. Keep it shorter than the issuer's
     # renewal period. Unit: h. Allowed: 1 to 9000.
     certificateWarningHours: 336
     # Remaining validity of the TLS certificate below which a critical alert fires. With 0, it fires once the
     # certificate has expired. Unit: h. Allowed: 0 to 9000.
     certificateCriticalHours: 24
+    # Connected clients, as a percentage of `maxclients`. Unit: %. Allowed: 1 to 99.
+    connectionsPercent: 80
+    # Time since a replica last acknowledged the replication stream. Redis disconnects it after
+    # `repl-timeout`. Unit: s. Allowed: 1 to 3600.
+    replicationLagSeconds: 10
   # Delivery to an alerting platform.
   webhook:
     # Create an Alertmanager route and webhook receiver for this release's alerts. Allowed: true, false.
@@ -481,6 +481,74 @@ grafanaDashboard:
   labels: {}
   # Annotations of the ConfigMap, such as `grafana_folder`.
   annotations: {}
+
+# A standby in another region, which follows the continuous backup of the primary.
+replication:
+  # Role of this release. To switch over, first make the primary a standby, then make the standby a primary. A
+  # primary needs `backup.continuous`. Allowed: None, Primary, Standby.
+  role: None
+  # The other site's `backup.destination`. Read access is enough.
+  source:
+    # Kind of storage that holds the backups. Allowed: S3, PVC.
+    type: S3
+    # Bucket and credentials.
+    s3:
+      # Name of an existing bucket. Allowed: letters, digits, dashes, underscores and dots.
+      bucket: ""
+      # URL of the S3 API, without the bucket. Leave empty for Amazon S3. Allowed: a URL such as
+      # https://s3.example:9000, or empty.
+      endpoint: ""
+      # Region of the bucket. Allowed: letters, digits, dashes, underscores and dots.
+      region: us-east-1
+      # Whether the bucket is part of the path or of the host name. Allowed: Path, VirtualHost.
+      addressing: Path
+      # Source of the credentials. Node credentials from an instance metadata service are never used. Allowed:
+      # Secret, WebIdentity.
+      authentication: Secret
+      # Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Allowed:
+      # a name in lower-case letters, digits, dashes and dots, or empty.
+      secretName: ""
+      # Role to assume. It must trust the Job's ServiceAccount. Allowed: a single-line string.
+      roleArn: ""
+      # URL of the token service. Leave empty to use `endpoint` if that is set, or else AWS STS in the region.
+      # Allowed: a URL such as https://s3.example:9000, or empty.
+      stsEndpoint: ""
+      # Audience of the projected ServiceAccount token. Allowed: a single-line string.
+      audience: sts.amazonaws.com
+      # Secret whose `ca.crt` is trusted in addition to the public CAs. Allowed: a name in lower-case letters,
+      # digits, dashes and dots, or empty.
+      caSecretName: ""
+      # URL of an HTTP proxy for S3 and STS requests, without credentials. Allowed: a URL such as
+      # https://s3.example:9000, or empty.
+      proxyUrl: ""
+      # Checksum header of uploads. Buckets with Object Lock require one, and some services reject it.
+      # Allowed: Auto, SHA256, None.
+      checksum: Auto
+    # Name of an existing PVC in the release's namespace. The chart never deletes it. Allowed: a name in
+    # lower-case letters, digits, dashes and dots, or empty.
+    claimName: ""
+    # Directory in the bucket or volume. Backups are stored under `PREFIX/NAMESPACE/FULLNAME`. Allowed: a
+    # relative path such as backups/daily.
+    prefix: ""
+  # The release at the other site, as `NAMESPACE/FULLNAME`, such as `shop/orders-redis-cluster`. Leave empty
+  # if it has the same namespace and name as this one. Allowed: NAMESPACE/FULLNAME such as shop/orders-redis,
+  # or empty.
+  primaryRelease: ""
+  # Secret whose key `identity` holds the age private key. Required if the other site encrypts its backups.
+  # Allowed: a name in lower-case letters, digits, dashes and dots, or empty.
+  identitySecretName: ""
+  # Keep the standby this far behind, so that a promotion can undo a mistake. It must be less than the
+  # primary's recovery window. Unit: min. Allowed: 0 to 10080.
+  delayMinutes: 0
+  # Promote without checking the old primary. This confirms that no client can write to it, and that its
+  # unreplicated writes may be lost. Allowed: true, false.
+  forcePromotion: false
+  # Stop a forced promotion at this time, such as `2026-01-31T14:02:30Z`. Later writes are left out. Empty
+  # applies the whole recording. Allowed: a time with a zone, such as 2026-01-31T14:02:30Z, or empty.
+  promoteAt: ""
+  # Let a standby replace data that its primary does not have, as when the old primary rejoins after a forced
+  # promotion. It confirms one sync. Allowed: true, false.
+  discardLocalData: false
 
 # Placement that survives the loss of an availability zone.
 zones:
@@ -766,9 +834,8 @@ platform:
   # Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to installs,
   # `helm template` and clusters with Flux. Allowed: Auto, Enabled, Disabled.
   uniqueObjects: Auto
-  # Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart
-  # upgrades without a restart. `Auto` detects such releases. Under Argo CD, their pods get the new defaults
-  # at their next restart. Allowed: Auto, Enabled, Disabled.
+  # Keep fixed user IDs and ignore `global`, as version 0.1 did, so that its volumes stay usable. `Auto`
+  # detects such releases, except under Argo CD. Allowed: Auto, Enabled, Disabled.
   legacyDefaults: Auto
 
 # Before a rolling restart, use a short-lived pod to check that the new pods can be admitted, scheduled and
@@ -781,74 +848,6 @@ stopped: false
 
 # Allow a stop that loses the data, because it is only in memory or on an `EmptyDir`. Allowed: true, false.
 allowDataLossOnStop: false
-
-# A standby in another region, which follows the continuous backup of the primary.
-replication:
-  # Role of this release. To switch over, first make the primary a standby, then make the standby a primary. A
-  # primary needs `backup.continuous`. Allowed: None, Primary, Standby.
-  role: None
-  # The other site's `backup.destination`. Read access is enough.
-  source:
-    # Kind of storage that holds the backups. Allowed: S3, PVC.
-    type: S3
-    # Bucket and credentials.
-    s3:
-      # Name of an existing bucket. Allowed: letters, digits, dashes, underscores and dots.
-      bucket: ""
-      # URL of the S3 API, without the bucket. Leave empty for Amazon S3. Allowed: a URL such as
-      # https://s3.example:9000, or empty.
-      endpoint: ""
-      # Region of the bucket. Allowed: letters, digits, dashes, underscores and dots.
-      region: us-east-1
-      # Whether the bucket is part of the path or of the host name. Allowed: Path, VirtualHost.
-      addressing: Path
-      # Source of the credentials. Node credentials from an instance metadata service are never used. Allowed:
-      # Secret, WebIdentity.
-      authentication: Secret
-      # Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Allowed:
-      # a name in lower-case letters, digits, dashes and dots, or empty.
-      secretName: ""
-      # Role to assume. It must trust the Job's ServiceAccount. Allowed: a single-line string.
-      roleArn: ""
-      # URL of the token service. Leave empty to use `endpoint` if that is set, or else AWS STS in the region.
-      # Allowed: a URL such as https://s3.example:9000, or empty.
-      stsEndpoint: ""
-      # Audience of the projected ServiceAccount token. Allowed: a single-line string.
-      audience: sts.amazonaws.com
-      # Secret whose `ca.crt` is trusted in addition to the public CAs. Allowed: a name in lower-case letters,
-      # digits, dashes and dots, or empty.
-      caSecretName: ""
-      # URL of an HTTP proxy for S3 and STS requests, without credentials. Allowed: a URL such as
-      # https://s3.example:9000, or empty.
-      proxyUrl: ""
-      # Checksum header of uploads. Buckets with Object Lock require one, and some services reject it.
-      # Allowed: Auto, SHA256, None.
-      checksum: Auto
-    # Name of an existing PVC in the release's namespace. The chart never deletes it. Allowed: a name in
-    # lower-case letters, digits, dashes and dots, or empty.
-    claimName: ""
-    # Directory in the bucket or volume. Backups are stored under `PREFIX/NAMESPACE/FULLNAME`. Allowed: a
-    # relative path such as backups/daily.
-    prefix: ""
-  # The release at the other site, as `NAMESPACE/FULLNAME`, such as `shop/orders-redis-cluster`. Leave empty
-  # if it has the same namespace and name as this one. Allowed: NAMESPACE/FULLNAME such as shop/orders-redis,
-  # or empty.
-  primaryRelease: ""
-  # Secret whose key `identity` holds the age private key. Required if the other site encrypts its backups.
-  # Allowed: a name in lower-case letters, digits, dashes and dots, or empty.
-  identitySecretName: ""
-  # Keep the standby this far behind, so that a promotion can undo a mistake. It must be less than the
-  # primary's recovery window. Unit: min. Allowed: 0 to 10080.
-  delayMinutes: 0
-  # Promote without checking the old primary. This confirms that no client can write to it, and that its
-  # unreplicated writes may be lost. Allowed: true, false.
-  forcePromotion: false
-  # Stop a forced promotion at this time, such as `2026-01-31T14:02:30Z`. Later writes are left out. Empty
-  # applies the whole recording. Allowed: a time with a zone, such as 2026-01-31T14:02:30Z, or empty.
-  promoteAt: ""
-  # Let a standby replace data that its primary does not have, as when the old primary rejoins after a forced
-  # promotion. It confirms one sync. Allowed: true, false.
-  discardLocalData: false
 
 # Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service
 # selects that label. Allowed: lower-case letters, digits and dashes, or empty.
@@ -879,8 +878,7 @@ podDisruptionBudget:
 minimumVolumeSize: "0Gi"
 
 # Let Cluster Autoscaler evict pods although they have temporary `emptyDir` volumes. Pods without persistent
-# data stay. `Auto` applies to releases that Helm or Flux has installed since version 0.6.0, except for
-# standalone Redis. Allowed: Auto, Enabled, Disabled.
+# data stay. `Auto` applies to every chart except standalone Redis. Allowed: Auto, Enabled, Disabled.
 clusterAutoscaler: Auto
 
 # A copy of the server log on the data volume, which outlives the pod.

@@ -214,9 +214,8 @@ platform:
   # Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to installs,
   # `helm template` and clusters with Flux. Allowed: Auto, Enabled, Disabled.
   uniqueObjects: Auto
-  # Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart
-  # upgrades without a restart. `Auto` detects such releases. Under Argo CD, their pods get the new defaults
-  # at their next restart. Allowed: Auto, Enabled, Disabled.
+  # Keep fixed user IDs and ignore `global`, as version 0.1 did, so that its volumes stay usable. `Auto`
+  # detects such releases, except under Argo CD. Allowed: Auto, Enabled, Disabled.
   legacyDefaults: Auto
 
 # Network policies of the Jobs.

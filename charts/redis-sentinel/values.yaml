@@ -604,17 +604,17 @@ alerts:
     # Time since the last successful backup. Must exceed the interval of the backup schedule. Unit: h.
     # Allowed: 1 to 9000.
     backupAgeHours: 26
-    # Connected clients, as a percentage of `maxclients`. Unit: %. Allowed: 1 to 99.
-    connectionsPercent: 80
-    # Time since a replica last acknowledged the replication stream. Redis disconnects it after
-    # `repl-timeout`. Unit: s. Allowed: 1 to 3600.
-    replicationLagSeconds: 10
     # Remaining validity of the TLS certificate below which a warning fires. Keep it shorter than the issuer's
     # renewal period. Unit: h. Allowed: 1 to 9000.
     certificateWarningHours: 336
     # Remaining validity of the TLS certificate below which a critical alert fires. With 0, it fires once the
     # certificate has expired. Unit: h. Allowed: 0 to 9000.
     certificateCriticalHours: 24
+    # Connected clients, as a percentage of `maxclients`. Unit: %. Allowed: 1 to 99.
+    connectionsPercent: 80
+    # Time since a replica last acknowledged the replication stream. Redis disconnects it after
+    # `repl-timeout`. Unit: s. Allowed: 1 to 3600.
+    replicationLagSeconds: 10
   # Delivery to an alerting platform.
   webhook:
     # Create an Alertmanager route and webhook receiver for this release's alerts. Allowed: true, false.
@@ -990,9 +990,8 @@ platform:
   # Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to installs,
   # `helm template` and clusters with Flux. Allowed: Auto, Enabled, Disabled.
   uniqueObjects: Auto
-  # Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart
-  # upgrades without a restart. `Auto` detects such releases. Under Argo CD, their pods get the new defaults
-  # at their next restart. Allowed: Auto, Enabled, Disabled.
+  # Keep fixed user IDs and ignore `global`, as version 0.1 did, so that its volumes stay usable. `Auto`
+  # detects such releases, except under Argo CD. Allowed: Auto, Enabled, Disabled.
   legacyDefaults: Auto
 
 # Before a rolling restart, use a short-lived pod to check that the new pods can be admitted, scheduled and
@@ -1035,8 +1034,7 @@ podDisruptionBudget:
 minimumVolumeSize: "0Gi"
 
 # Let Cluster Autoscaler evict pods although they have temporary `emptyDir` volumes. Pods without persistent
-# data stay. `Auto` applies to releases that Helm or Flux has installed since version 0.6.0, except for
-# standalone Redis. Allowed: Auto, Enabled, Disabled.
+# data stay. `Auto` applies to every chart except standalone Redis. Allowed: Auto, Enabled, Disabled.
 clusterAutoscaler: Auto
 
 # A copy of the server log on the data volume, which outlives the pod.

@@ -69,7 +69,7 @@ questions:
     max_length: 63
   - variable: clusterAutoscaler
     label: "Cluster Autoscaler"
-    description: "Let Cluster Autoscaler evict pods although they have temporary emptyDir volumes. Pods without persistent data stay. Auto applies to releases that Helm or Flux has installed since version 0.6.0, except for standalone Redis. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
+    description: "Let Cluster Autoscaler evict pods although they have temporary emptyDir volumes. Pods without persistent data stay. Auto applies to every chart except standalone Redis. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
     group: "General – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
@@ -827,22 +827,6 @@ questions:
     min: 1
     max: 9000
     show_if: "alerts.enabled=true"
-  - variable: alerts.thresholds.connectionsPercent
-    label: "Thresholds: Connection usage (%)"
-    description: "Connected clients, as a percentage of maxclients. Changes apply without a restart."
-    group: "Alerts – Advanced"
-    type: "int"
-    min: 1
-    max: 99
-    show_if: "alerts.enabled=true"
-  - variable: alerts.thresholds.replicationLagSeconds
-    label: "Thresholds: Replication lag (s)"
-    description: "Time since a replica last acknowledged the replication stream. Redis disconnects it after repl-timeout. Changes apply without a restart."
-    group: "Alerts – Advanced"
-    type: "int"
-    min: 1
-    max: 3600
-    show_if: "alerts.enabled=true"
   - variable: alerts.thresholds.certificateWarningHours
     label: "Thresholds: Certificate warning (h)"
     description: "Remaining validity of the TLS certificate below which a warning fires. Keep it shorter than the issuer's renewal period. Changes apply without a restart."
@@ -858,6 +842,22 @@ questions:
     type: "int"
     min: 0
     max: 9000
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.connectionsPercent
+    label: "Thresholds: Connection usage (%)"
+    description: "Connected clients, as a percentage of maxclients. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 99
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.replicationLagSeconds
+    label: "Thresholds: Replication lag (s)"
+    description: "Time since a replica last acknowledged the replication stream. Redis disconnects it after repl-timeout. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 3600
     show_if: "alerts.enabled=true"
   - variable: alerts.webhook.enabled
     label: "Enable webhook"
@@ -1588,7 +1588,7 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "Legacy defaults"
-    description: "Keep short image names and fixed user IDs, and ignore global, so that a release from an older chart upgrades without a restart. Auto detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
+    description: "Keep fixed user IDs and ignore global, as version 0.1 did, so that its volumes stay usable. Auto detects such releases, except under Argo CD. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

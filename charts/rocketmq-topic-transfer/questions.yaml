@@ -291,7 +291,7 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "Legacy defaults"
-    description: "Keep short image names and fixed user IDs, and ignore global, so that a release from an older chart upgrades without a restart. Auto detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changes apply without a restart."
+    description: "Keep fixed user IDs and ignore global, as version 0.1 did, so that its volumes stay usable. Auto detects such releases, except under Argo CD. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

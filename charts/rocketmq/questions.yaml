@@ -68,7 +68,7 @@ questions:
     max_length: 63
   - variable: clusterAutoscaler
     label: "Cluster Autoscaler"
-    description: "Let Cluster Autoscaler evict pods although they have temporary emptyDir volumes. Pods without persistent data stay. Auto applies to releases that Helm or Flux has installed since version 0.6.0, except for standalone Redis. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Let Cluster Autoscaler evict pods although they have temporary emptyDir volumes. Pods without persistent data stay. Auto applies to every chart except standalone Redis. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "General – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
@@ -1393,6 +1393,22 @@ questions:
     min: 1
     max: 9000
     show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.certificateWarningHours
+    label: "Thresholds: Certificate warning (h)"
+    description: "Remaining validity of the TLS certificate below which a warning fires. Keep it shorter than the issuer's renewal period. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 9000
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.certificateCriticalHours
+    label: "Thresholds: Certificate critical alert (h)"
+    description: "Remaining validity of the TLS certificate below which a critical alert fires. With 0, it fires once the certificate has expired. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 0
+    max: 9000
+    show_if: "alerts.enabled=true"
   - variable: alerts.thresholds.consumerLagMessages
     label: "Thresholds: Consumer lag"
     description: "Messages of one topic that a consumer group has not consumed. Changes apply without a restart."
@@ -1424,22 +1440,6 @@ questions:
     type: "int"
     min: 1
     max: 65536
-    show_if: "alerts.enabled=true"
-  - variable: alerts.thresholds.certificateWarningHours
-    label: "Thresholds: Certificate warning (h)"
-    description: "Remaining validity of the TLS certificate below which a warning fires. Keep it shorter than the issuer's renewal period. Changes apply without a restart."
-    group: "Alerts – Advanced"
-    type: "int"
-    min: 1
-    max: 9000
-    show_if: "alerts.enabled=true"
-  - variable: alerts.thresholds.certificateCriticalHours
-    label: "Thresholds: Certificate critical alert (h)"
-    description: "Remaining validity of the TLS certificate below which a critical alert fires. With 0, it fires once the certificate has expired. Changes apply without a restart."
-    group: "Alerts – Advanced"
-    type: "int"
-    min: 0
-    max: 9000
     show_if: "alerts.enabled=true"
   - variable: alerts.webhook.enabled
     label: "Enable webhook"
@@ -2116,7 +2116,7 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "Legacy defaults"
-    description: "Keep short image names and fixed user IDs, and ignore global, so that a release from an older chart upgrades without a restart. Auto detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Keep fixed user IDs and ignore global, as version 0.1 did, so that its volumes stay usable. Auto detects such releases, except under Argo CD. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

@@ -33,7 +33,7 @@ app.kubernetes.io/name: nfs-storage
 {{- $named := and (contains "/" .image.repository) (or (contains "." $first) (contains ":" $first) (eq $first "localhost")) }}
 {{- if $named }}
 {{- else if .root.Values.imageRegistry }}{{ .root.Values.imageRegistry }}/
-{{- else if not (.root.midships).shortImages }}docker.io/{{ if not (contains "/" .image.repository) }}library/{{ end }}
+{{- else }}docker.io/{{ if not (contains "/" .image.repository) }}library/{{ end }}
 {{- end }}{{ .image.repository }}:{{ .image.tag }}
 {{- end }}
 

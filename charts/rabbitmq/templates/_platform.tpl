@@ -10,9 +10,10 @@
   {{- $all = lookup "v1" "ConfigMap" .Release.Namespace "" | default (dict) }}
 {{- end }}
 {{- $isLive := not (empty (or $installed $all)) }}
-{{- $isLegacy := and .Release.IsUpgrade (not $isLive) }}
-{{- if $installed }}
-  {{- $isLegacy = dig "data" "manifest.json" "{}" $installed | fromJson | dig "legacyDefaults" true }}
+{{- $isLegacy := false }}
+{{- with $installed.data }}
+  {{- /* Up to 0.7 this is in manifest.json. A release of 0.1 has neither. */}}
+  {{- $isLegacy = get . "manifest.json" | default (get . "rendering.json") | default "{}" | fromJson | dig "legacyDefaults" true }}
 {{- end }}
 {{- $isLegacy = eq .Values.platform.legacyDefaults "Enabled" (ternary "Auto" "" $isLegacy) }}
 {{- $apis := .Capabilities.APIVersions }}
@@ -25,17 +26,12 @@
 {{- $_ := set .midships "hasFlux" $hasFlux }}
 {{- $_ := set .midships "isGitOps" (or $hasFlux (not $isLive)) }}
 {{- $_ := set .midships "legacyDefaults" $isLegacy }}
-{{- $_ := set .midships "shortImages" $isLegacy }}
 {{- $_ := set .midships "openShift" (eq .Values.platform.openShift "Enabled" (ternary "Auto" "" $assignsIds)) }}
 {{- $_ := set .midships "serviceMesh" (eq .Values.platform.serviceMesh "Enabled" (ternary "Auto" "" $hasMesh)) }}
 {{- /* helmfile renders every release as an install, with a cluster, before it runs kustomize. */}}
 {{- $_ := set .midships "uniqueObjects" (eq .Values.platform.uniqueObjects "Enabled" (ternary "Auto" "" (or .midships.isGitOps .Release.IsInstall))) }}
 {{- /* Whether extra manifests, a parent chart or a GitOps application may create Secrets in the same apply. */}}
 {{- $_ := set .midships "createsSecrets" (or .Values.serviceAccount.create (not (empty .Values.extraManifests)) (contains "/charts/" .Template.BasePath) (not $isLive)) }}
-{{- /* The hook sees the cluster, so it decides whether the release is from an older chart. */}}
-{{- if and (not $isLive) (eq .Values.platform.legacyDefaults "Auto") }}
-  {{- $_ := set .midships "legacy" (dict "values" (dict) "omitsIds" (and $assignsIds (eq .Values.platform.openShift "Auto"))) }}
-{{- end }}
 {{- end }}
 
 {{/* Raises each PVC's size to minimumVolumeSize. The rules and the hook see only the result. */}}
@@ -50,23 +46,10 @@
 {{- end }}
 {{- end }}
 
-{{/* Tells Cluster Autoscaler which emptyDir volumes hold no data. A release keeps the choice of its install, because a change
-     would restart its pods. */}}
+{{/* Tells Cluster Autoscaler which emptyDir volumes hold no data. */}}
 {{- define "rabbitmq@0.8.0.allowScaleDown" -}}
 {{- $key := "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" }}
-{{- $isDefault := false }}
-{{- if .midships.installed }}
-  {{- $isDefault = dig "data" "manifest.json" "{}" .midships.installed | fromJson | dig "allowsScaleDown" false }}
-{{- else if .midships.isLive }}
-  {{- $isDefault = true }}
-  {{- range ternary (lookup "apps/v1" "StatefulSet" .Release.Namespace "") (dict) .Release.IsUpgrade | default (dict) | dig "items" (list) }}
-  {{- if eq (dig "metadata" "labels" "midships/cluster" "" .) (include "rabbitmq@0.8.0.fullName" $) }}
-  {{- $isDefault = and $isDefault (ne (dig "spec" "template" "metadata" "annotations" $key "" .) "") }}
-  {{- end }}
-  {{- end }}
-{{- end }}
-{{- $_ := set .midships "allowsScaleDown" $isDefault }}
-{{- if eq .Values.clusterAutoscaler "Enabled" (ternary "Auto" "" $isDefault) }}
+{{- if eq .Values.clusterAutoscaler "Enabled" "Auto" }}
 {{- $sections := pick .Values "server" "sentinels" "haproxy" "brokers" "nameServers" "controllers" "proxy" "console" }}
 {{- range $section := $sections }}
 {{- $_ := set $section.pod "annotations" (merge (dict) $section.pod.annotations (dict $key "home,logs,program,run,temporary,tmp")) }}
@@ -104,7 +87,7 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
        else may need them first: the connection Secret, a user's own hook, or a Deployment that would start with an empty optional volume. */}}
 {{- $isFirst := and .midships.isLive .Release.IsInstall (not .midships.installed) }}
 {{- $needsThemFirst := or .Values.connectionSecret.enabled .Values.extraManifests (contains "/charts/" .Template.BasePath) }}
-{{- $_ := set .midships "initsPassword" (and $isFirst .midships.hasCurrentHook (not $needsThemFirst) (not .Values.stopped)) }}
+{{- $_ := set .midships "initsPassword" (and $isFirst (not $needsThemFirst) (not .Values.stopped)) }}
 {{- /* Whether the pre-install Job has something of the user's to check, such as a Secret. */}}
 {{- $hasOwnSecrets := gt (len (include "rabbitmq@0.8.0.hookSecrets" . | fromJson)) (len (include "rabbitmq@0.8.0.generatedSecrets" . | fromJsonArray)) }}
 {{- $checks := or (not .midships.initsPassword) $hasOwnSecrets .Values.tls.secretName .Values.topology.definitions.configMapName }}
@@ -161,8 +144,8 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
           $name $own $empty $name $uninstall) }}
     {{- end }}
   {{- else if has $old.chart (list "rabbitmq" "redis" "redis-cluster" "redis-sentinel" "rocketmq") }}
-    {{- /* The subcharts of the first release have no manifest.json, and do not register their names. */}}
-    {{- if or (eq $name $own) (and $isRemoved (or $.Chart.IsRoot (hasKey .data "manifest.json"))) }}
+    {{- /* The subcharts of the first release have neither key, and do not register their names. */}}
+    {{- if or (eq $name $own) (and $isRemoved (or $.Chart.IsRoot (pick .data "rendering.json" "manifest.json"))) }}
     {{- fail (printf "chart: cannot change %s from the chart %s to rabbitmq, %s. %s" $name $old.chart $empty $migrate) }}
     {{- end }}
   {{- end }}

@@ -41,9 +41,6 @@ data:
   tls: {{ quote $isTls }}
 {{- end }}
 {{- if .Values.connectionSecret.enabled }}
-{{- if .midships.hasFirstHook }}
-{{- fail "connectionSecret.enabled: the hook image of version 0.1 cannot write this Secret. Upgrade with --reset-then-reuse-values, and remove hook.image.tag if you set it." }}
-{{- end }}
 # Owns the Secret of the same name, so that Kubernetes deletes both together.
 apiVersion: v1
 kind: ConfigMap

@@ -103,10 +103,7 @@ rules:
 
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
-  {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") true | empty | not) }}
-  {{- if and $.Values.stopped $.midships.hasOlderHook }}
-  {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
-  {{- end }}
+  {{- $rendering := dict "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") true | empty | not) }}
   {{- if $rendering.keepsPods }}
   # To label pods as up to date when only the chart has changed, or after a resize.
   - apiGroups: [apps]

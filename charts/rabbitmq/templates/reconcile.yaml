@@ -2,9 +2,6 @@
 {{/* The post-upgrade Job on demand or on a schedule, and what it needs to rebuild the pods of a lost node. */}}
 {{- $name := include "rabbitmq@0.8.0.fullName" . }}
 {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
-{{- if regexMatch `^v?0\.[123]\.` (toString $.Values.hook.image.tag) }}
-{{- fail "selfHealing.rebuildAfterNodeLoss: the hook image is too old for it. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
-{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -35,21 +35,8 @@ metadata:
   {{- include "rabbitmq@0.8.0.hookMetadata" (merge (dict "events" $events "hookName" (print $name "-make-password") "isJob" true "isTemporary" true "weight" -2) $) | nindent 2 }}
 spec:
   {{- include "rabbitmq@0.8.0.hookJob" (merge (dict "account" (print $name "-make-password")
-          "args" (print "make-password, " $name "-hook, --namespace, " ($.Release.Namespace | quote) ", --cluster, " $name)
+          "args" (print "make-password, " (join ", " $secrets) ", --namespace, " ($.Release.Namespace | quote) ", --cluster, " $name)
           "hasToken" true) $) | nindent 2 }}
-        {{- $security := dict "root" $ "overrides" $.Values.hook "user" 65532 "group" 65532 }}
-        {{- include "rabbitmq@0.8.0.resolveSecurity" $security }}
-        {{- range without $secrets (print $name "-hook") }}
-        - name: {{ trimPrefix (print $name "-") . }}
-          image: {{ include "rabbitmq@0.8.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
-          imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
-          args: [make-password, {{ . }}, --namespace, {{ $.Release.Namespace | quote }}, --cluster, {{ $name }}]
-          terminationMessagePolicy: FallbackToLogsOnError
-          resources:
-            {{- include "rabbitmq@0.8.0.resources" $.Values.hook.resources | nindent 12 }}
-          securityContext:
-            {{- include "rabbitmq@0.8.0.containerSecurityContext" $security | nindent 12 }}
-        {{- end }}
 {{- if .midships.initsPassword }}
 ---
 apiVersion: v1

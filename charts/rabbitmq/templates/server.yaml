@@ -194,16 +194,6 @@
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            {{- if $.midships.hasOldValues }}
-            items:
-              - key: ca.crt
-                path: ca.crt
-              - key: tls.crt
-                path: tls.crt
-              - key: tls.key
-                path: tls.key
-
-            {{- end }}
         {{- end }}
         {{- with .Values.migration.tlsSecretName }}
         - name: midships-source-tls

@@ -89,5 +89,5 @@ identity="${identity%% *}"
 if [ -n "$identity" ] && [ -z "$(printf '%s\n' "$list" | slots_of_itself)" ] && has_nothing_of_its_own && is_forgotten; then
   say 'preStop: this server was removed from the cluster and will restart as a new node'
   : >"$forgotten"
-  flush /data
+  flush /data/
 fi

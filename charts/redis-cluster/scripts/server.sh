@@ -53,7 +53,7 @@ need_space() {
 
 # Replaces the file $1 with the line $2. Without the first sync, a power loss can leave the file empty.
 write_record() {
-  printf '%s\n' "$2" 2>/dev/null >"$1.part" && flush "$1.part" && mv "$1.part" "$1" && flush /data
+  printf '%s\n' "$2" 2>/dev/null >"$1.part" && flush "$1.part" && mv "$1.part" "$1" && flush /data/
 }
 
 # Writes these files or directories to the disk. The start names sync if the image lacks it.

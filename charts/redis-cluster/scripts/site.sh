@@ -45,7 +45,7 @@ take_site_role() {
       if [ -e /config/server/standby ] && [ ! -s "$configuration" ] && [ ! -s "$nodes" ] && [ ! -s "$nodes_copy" ] &&
         [ ! -s "$snapshot" ] && ! has_append_only_file; then
         : >"$standby_marker"
-        flush /data
+        flush /data/
       fi
       return 0
       ;;

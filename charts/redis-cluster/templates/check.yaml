@@ -1,6 +1,5 @@
 {{- include "redis-cluster@0.8.0.prepare" . -}}
-{{/* The pod of `helm test`. The hook image of version 0.1 does not have its command. */}}
-{{- if not .midships.hasFirstTag }}
+{{/* The pod of `helm test`. */}}
 apiVersion: v1
 kind: Pod
 metadata:
@@ -24,4 +23,3 @@ spec:
   activeDeadlineSeconds: 600
   {{- include "redis-cluster@0.8.0.hookPod" (merge (dict "account" (include "redis-cluster@0.8.0.fullName" .)
           "args" "redis-check, --desired, /etc/midships/desired.json" "phase" "after") $) | nindent 2 }}
-{{- end }}

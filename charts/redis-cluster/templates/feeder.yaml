@@ -3,9 +3,6 @@
 {{- $fullName := include "redis-cluster@0.8.0.fullName" . }}
 {{- $name := print $fullName "-standby" }}
 {{- if include "redis-cluster@0.8.0.siteRole" . }}
-{{- if or .midships.hasOlderHook (eq .midships.hookVersion "0.3") }}
-{{- fail "replication.role: the hook image is too old for a standby. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
-{{- end }}
 # The feeder and the hook Jobs keep the state of the site here.
 apiVersion: v1
 kind: ConfigMap

@@ -114,11 +114,6 @@ rules:
   {{- $replaces = or $replaces $.Values.persistence.storage.replaceVolumes }}
   {{- $labels = or $labels $.Values.persistence.storage.labels $.Values.persistence.storage.annotations }}
   {{- end }}
-  {{- if and (or $replaces $labels) (or $.midships.hasOlderHook (has $.midships.hookVersion (list "0.3" "0.4"))) }}
-  {{- fail (print
-        "storage: the hook image is too old for replaceVolumes, labels and annotations. Upgrade with --reset-then-reuse-values "
-        "instead of --reuse-values, and remove hook.image.tag if you set it.") }}
-  {{- end }}
   {{- if and $replaces $.Values.checkReplacements }}
   # To find out whether the new StorageClass exists.
   - apiGroups: [""]
@@ -137,11 +132,7 @@ rules:
 
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
-  {{- $rendering := dict "legacy" $.midships.legacy
-      "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
-  {{- if and $.Values.stopped $.midships.hasOlderHook }}
-  {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
-  {{- end }}
+  {{- $rendering := dict "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
   {{- if $rendering.keepsPods }}
   # To label pods as up to date when only the chart has changed, or after a resize.
   - apiGroups: [apps]
@@ -247,9 +238,6 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-configuration"]
     verbs: [get]
-  {{- end }}
-  {{- if and $.Values.shards.announceHostnames (or $.midships.hasOlderHook (has $.midships.hookVersion (list "0.3" "0.4" "0.5" "0.6"))) }}
-  {{- fail "shards.announceHostnames: the hook image is too old for it. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
   {{- end }}
   # Clients reach an undrained shard only through the Services whose names its servers announce.
   - apiGroups: [""]

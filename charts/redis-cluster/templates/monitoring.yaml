@@ -37,7 +37,6 @@ sizes:
 {{- /* A standby takes no backups. */}}
 {{- $_ := set (set $features "backup" false) "recorder" false }}
 {{- end }}
-{{- $_ := set $features "guards" (not .midships.hasOldValues) }}
 {{- $_ := set $features "certificate" (include "redis-cluster@0.8.0.watchesCertificate" .) }}
 {{- $text := .Files.Get "monitoring/alert-templates.json" | replace "@namespace@" .Release.Namespace | replace "@fullName@" $name }}
 {{- range $key, $number := merge (dict) $parameters.sizes $alerts.thresholds (dict "reservedPercent" 0 "reservedMebibytes" 0) }}

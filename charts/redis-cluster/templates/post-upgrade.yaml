@@ -121,18 +121,14 @@ rules:
 
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
-  {{- $rendering := dict "legacy" $.midships.legacy
-      "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
-  {{- if and $.Values.server.resizeInPlace (not $.midships.hasOlderHook) }}
+  {{- $rendering := dict "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
+  {{- if $.Values.server.resizeInPlace }}
   {{- $_ := set (set $rendering "keepsPods" true) "resizesPods" true }}
   - apiGroups: [""]
     resources: [pods/resize]
     resourceNames:
       {{- include "redis-cluster@0.8.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
     verbs: [patch]
-  {{- end }}
-  {{- if and $.Values.stopped $.midships.hasOlderHook }}
-  {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
   {{- end }}
   {{- if $rendering.keepsPods }}
   # To label pods as up to date when only the chart has changed, or after a resize.
@@ -207,16 +203,7 @@ rules:
     resourceNames: ["{{ $name }}-configuration"]
     verbs: [get]
   {{- end }}
-  {{- if $.midships.mayHaveOlderHook }}
-  - apiGroups: [""]
-    resources: [serviceaccounts]
-    resourceNames: ["{{ $name }}-after"]
-    verbs: [get]
-  {{- end }}
   {{- if $.Values.shards.announceHostnames }}
-  {{- if and $.Values.shards.announceHostnames (or $.midships.hasOlderHook (has $.midships.hookVersion (list "0.3" "0.4" "0.5" "0.6"))) }}
-  {{- fail "shards.announceHostnames: the hook image is too old for it. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
-  {{- end }}
   # Clients reach an undrained shard only through the Services whose names its servers announce.
   - apiGroups: [""]
     resources: [services]

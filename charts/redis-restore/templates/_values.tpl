@@ -4,27 +4,32 @@
 {{- define "redis-restore@0.8.0.prepare" -}}
 {{- if not .midships }}
 {{- $fields := .Files.Get "fields.json" | mustFromJson }}
-{{- $_ := set . "midships" (dict "absent" (list) "warnings" (list) "includes" $fields.includes "pods" (dict) "rules" (.Files.Get "rules.json" | mustFromJson)) }}
+{{- $_ := set . "midships" (dict "warnings" (list) "includes" $fields.includes "pods" (dict) "rules" (.Files.Get "rules.json" | mustFromJson)) }}
 {{- include "redis-restore@0.8.0.normalize" (dict "value" .Values "shape" $fields.shape "path" "" "state" .midships) }}
-{{- /* A tag that names no version may be any hook, so it gets the current commands and the input of older versions. */}}
-{{- $hook := regexFind `^v?[0-9]+\.[0-9]+` (toString .Values.hook.image.tag) | trimPrefix "v" }}
-{{- $_ := set .midships "hasFirstTag" (eq $hook "0.1") }}
-{{- $_ := set .midships "hasFirstHook" (or .midships.hasOldValues .midships.hasFirstTag) }}
-{{- $_ := set .midships "mayHaveOlderHook" (has $hook (list "" "0.0" "0.1" "0.2")) }}
-{{- $_ := set .midships "hasOlderHook" (or .midships.hasFirstHook (eq $hook "0.2")) }}
-{{- $_ := set .midships "hasCurrentHook" (not (or .midships.hasFirstHook .midships.mayHaveOlderHook (eq $hook "0.3"))) }}
-{{- $_ := set .midships "hookVersion" $hook }}
-{{- if eq $hook "0.2" }}
-{{- $_ := set .midships "warnings" (append .midships.warnings (print
-        "hook.image.tag is older than this chart, so its fixes do not apply. Upgrade with --reset-then-reuse-values instead of "
-        "--reuse-values, and remove hook.image.tag if you set it.")) }}
-{{- end }}
+{{- include "redis-restore@0.8.0.selectOwnImage" (list . "hook" "midships/hook" "0.8.0") }}
 {{- include "redis-restore@0.8.0.detectPlatform" . }}
 {{- range $fields.globals }}
 {{- include "redis-restore@0.8.0.applyGlobal" (list $ .) }}
 {{- end }}
-{{- include "redis-restore@0.8.0.splitValues" (list . $fields.manifest) }}
+{{- include "redis-restore@0.8.0.storeValues" . }}
 {{- include "redis-restore@0.8.0.guardPlaceholder" . }}
+{{- end }}
+{{- end }}
+
+{{/* A chart runs the programs of its own version. `--reuse-values` and portals resubmit the image of an earlier chart. */}}
+{{- define "redis-restore@0.8.0.selectOwnImage" -}}
+{{- $image := (get (first .).Values (index . 1)).image }}
+{{- range $isReplaced := list false true }}
+{{- $version := regexFind `^v?[0-9]+\.[0-9]+\.[0-9]+` (toString $image.tag) }}
+{{- if not (and $version (semverCompare "< 0.8.0" $version)) }}
+{{- else if $isReplaced }}
+{{- fail (printf (print
+        "%[1]s.image.tag: %[2]s is older than this chart. Copy the image of 0.8.0 to %[3]s and set %[1]s.image.tag to its tag, "
+        "or remove %[1]s.image from your values and upgrade with --reset-then-reuse-values.") (index $ 1) $version
+      $image.repository) }}
+{{- else if eq $image.repository (index $ 2) }}
+{{- $_ := set $image "tag" (last $) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
@@ -44,9 +49,6 @@
         {{- $source := ternary "cleared" "default" (and (hasKey $field "cleared") (not $.isNew)) }}
         {{- $_ := set $value $name (ternary (dict) (get $field $source) $isGroup) }}
         {{- $_ := set $added $name true }}
-        {{- if $field.optional }}
-          {{- $_ := set $.state "absent" (append $.state.absent (print $.path $name)) }}
-        {{- end }}
       {{- end }}
     {{- end }}
     {{- range $key := keys $value }}
@@ -130,14 +132,6 @@
         (printf "global.%s is ignored because this release was installed without it. To apply it, set imageRegistry." $target.key)) }}
 {{- else if and $isValid (not $root.midships.legacyDefaults) }}
   {{- $_ := set $group $key $new }}
-  {{- with $root.midships.legacy }}
-    {{- $_ := set .values (print "/" (replace "." "/" $target.path)) $current }}
-  {{- end }}
-  {{- range $root.midships.absent }}
-    {{- if hasPrefix (print . ".") (print $target.path ".") }}
-      {{- $_ := set $root.midships "absent" (without $root.midships.absent .) }}
-    {{- end }}
-  {{- end }}
 {{- else }}
   {{- $reason := ternary "this release keeps the defaults of an older chart. To apply it, set platform.legacyDefaults to Disabled" "its value is malformed" $isValid }}
   {{- $_ := set $root.midships "warnings" (append $root.midships.warnings (printf "global.%s is ignored because %s." $target.key $reason)) }}
@@ -145,41 +139,19 @@
 {{- end }}
 {{- end }}
 
-{{/*
-Splits the values into those that the hook reads and those that only templates read. Keys that were absent stay absent for the hook,
-because `--reuse-values` also keeps the older hook image, which would reject them.
-*/}}
-{{- define "redis-restore@0.8.0.splitValues" -}}
-{{- $root := first . }}
-{{- $hook := omit $root.Values "global" "enabled" | toJson | fromJson }}
-{{- $changed := dict }}
-{{- $removed := $root.midships.absent }}
-{{- range $field := last . }}
-{{- $group := $hook }}
-{{- range splitList "." $field.path | initial }}{{ $group = get $group . | default (dict) }}{{ end }}
-{{- $key := splitList "." $field.path | last }}
-{{- if not (deepEqual (get $group $key) $field.default) }}
-  {{- $_ := set $changed $field.path (get $group $key) }}
-{{- end }}
-{{- $removed = append $removed $field.remove }}
-{{- end }}
-{{- range $path := $removed }}
-{{- $group := $hook }}
-{{- range splitList "." $path | initial }}{{ $group = get $group . | default (dict) }}{{ end }}
-{{- $key := splitList "." $path | last }}
-{{- $_ := unset $group $key }}
-{{- end }}
+{{/* Sets .midships.hookValues to the values for `desired.json`. */}}
+{{- define "redis-restore@0.8.0.storeValues" -}}
+{{- $values := omit .Values "global" "enabled" | toJson | fromJson }}
 {{- /* The result is stored in a ConfigMap, which must not expose a Secret. */}}
-{{- range $changed.extraManifests }}
+{{- range $values.extraManifests }}
   {{- if regexMatch `kind\W+Secret\b` (toJson .) }}
-    {{- $_ := set $changed "extraManifests" (without $changed.extraManifests .) }}
+    {{- $_ := set $values "extraManifests" (without $values.extraManifests .) }}
   {{- end }}
 {{- end }}
-{{- $size := add (len (toJson $hook)) (len (toJson $changed)) }}
+{{- $size := len (toJson $values) }}
 {{- if gt $size 1048576 }}
-{{- $_ := set $root.midships "refusal" (printf "The values have %d KiB, but must fit in a ConfigMap of 1 MiB. Run `midships check` to find the largest field and its alternatives."
+{{- $_ := set .midships "refusal" (printf "The values have %d KiB, but must fit in a ConfigMap of 1 MiB. Run `midships check` to find the largest field and its alternatives."
       (div $size 1024)) }}
 {{- end }}
-{{- $_ := set $root.midships "hookValues" $hook }}
-{{- $_ := set $root.midships "manifestValues" $changed }}
+{{- $_ := set .midships "hookValues" $values }}
 {{- end }}

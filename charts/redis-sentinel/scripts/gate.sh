@@ -26,7 +26,7 @@ close_gate() {
     return 0
   fi
   : >"$gate_marker"
-  flush /data
+  flush /data/
   if ! grep -q '^user default ' "${configuration:?}"; then
     gate_rules=nopass
     if [ -r "${used_password:?}" ]; then
@@ -47,7 +47,7 @@ close_gate() {
 forget_gate() {
   sed -i '/^user default /s/$/ ~*/' "$configuration"
   rm -f "$gate_marker"
-  flush /data
+  flush /data/
 }
 
 # Admits clients once the wait is over. The probes call it.

@@ -103,7 +103,7 @@ master="$(sed -n "s/^sentinel monitor $master_name \([^ ]*\) .*$/\1/p" "$remembe
 } >>"$configuration.part"
 flush "$configuration.part"
 mv "$configuration.part" "$configuration"
-flush /data
+flush /data/
 
 # Sentinels before 6.2 say aloud with which password they were told to ask servers.
 spoken="$run/spoken"

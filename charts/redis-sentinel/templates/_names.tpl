@@ -33,7 +33,7 @@ app.kubernetes.io/name: redis-sentinel
 {{- $named := and (contains "/" .image.repository) (or (contains "." $first) (contains ":" $first) (eq $first "localhost")) }}
 {{- if $named }}
 {{- else if .root.Values.imageRegistry }}{{ .root.Values.imageRegistry }}/
-{{- else if not (.root.midships).shortImages }}docker.io/{{ if not (contains "/" .image.repository) }}library/{{ end }}
+{{- else }}docker.io/{{ if not (contains "/" .image.repository) }}library/{{ end }}
 {{- end }}{{ .image.repository }}:{{ .image.tag }}
 {{- end }}
 
@@ -132,9 +132,9 @@ tls:
 {{- (.Values.replication).role | default "None" | replace "None" "" }}
 {{- end }}
 
-{{/* Non-empty if the release has a standby agent. The hook image of version 0.1 does not contain one. */}}
+{{/* Non-empty if the release has a standby agent. */}}
 {{- define "redis-sentinel@0.8.0.hasAgent" -}}
-{{- if and (eq (include "redis-sentinel@0.8.0.siteRole" .) "Standby") (not .midships.hasFirstHook) }}true{{ end }}
+{{- if eq (include "redis-sentinel@0.8.0.siteRole" .) "Standby" }}true{{ end }}
 {{- end }}
 
 {{/* The image of the server: the official one unless something is set. */}}

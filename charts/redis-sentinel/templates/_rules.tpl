@@ -408,6 +408,12 @@ extraServices[{{ $index }}].role|{{ default "" $item.role | toString }}
 {{- end }}
 {{- end }}
 
+{{- define "redis-sentinel@0.8.0.rule.stop-keeps-data" -}}
+{{- if and $.Values.stopped (not $.Values.allowDataLossOnStop) (or (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None")) }}
+stopped|{{ $.Values.stopped }}
+{{- end }}
+{{- end }}
+
 {{- define "redis-sentinel@0.8.0.rule.env-from-has-one-source" -}}
 {{- range $index, $item := $.Values.server.pod.envFrom }}
 {{- if eq (not $item.secretRef) (not $item.configMapRef) }}
@@ -438,12 +444,6 @@ tls.issuerRef.kind|{{ $.Values.tls.issuerRef.kind }}
 {{- end }}
 {{- if and $.Values.connectionSecret.user (not (hasKey $users $.Values.connectionSecret.user)) }}
 connectionSecret.user|{{ $.Values.connectionSecret.user }}
-{{- end }}
-{{- end }}
-
-{{- define "redis-sentinel@0.8.0.rule.stop-keeps-data" -}}
-{{- if and $.Values.stopped (not $.Values.allowDataLossOnStop) (or (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None")) }}
-stopped|{{ $.Values.stopped }}
 {{- end }}
 {{- end }}
 

@@ -27,8 +27,6 @@
 {{- /* A serverJob whose server runs in a sidecar. That executes what the storage holds, so it gets no token and no Secret. */}}
 {{- define "redis-sentinel@0.8.0.sandboxedJob" -}}
 {{- $job := include "redis-sentinel@0.8.0.serverJob" . | fromYaml }}
-{{- /* The hook of version 0.3 cannot use a sidecar. */}}
-{{- if ne .root.midships.hookVersion "0.3" }}
 {{- $pod := set $job.template.spec "automountServiceAccountToken" false }}
 {{- $hook := first $pod.containers }}
 {{- $shared := dict "name" "backup-sandbox" "mountPath" "/backup/sandbox" }}
@@ -46,7 +44,6 @@
 {{- $_ := set $pod "volumes" (concat $pod.volumes (list (dict "name" $shared.name "emptyDir" (dict)) (dict "name" "backup-token" "projected" (dict "sources" $token)))) }}
 {{- $mount := dict "name" "backup-token" "mountPath" "/var/run/secrets/kubernetes.io/serviceaccount" "readOnly" true }}
 {{- $_ := set $hook "volumeMounts" (concat $hook.volumeMounts (list (merge (dict "readOnly" true) $shared) $mount)) }}
-{{- end }}
 {{- toYaml $job }}
 {{- end }}
 {{- define "redis-sentinel@0.8.0.plainJob" -}}
@@ -253,7 +250,7 @@ spec:
     spec:
       {{- toYaml $drill | nindent 6 }}
 {{- end }}
-{{- if and $backup.enabled (not .midships.hasOlderHook) }}
+{{- if $backup.enabled }}
 {{- $replay := dict "root" $ "command" "restore" "flags" (list "--on-request") "account" (print $name "-replay")
     "desired" $create.desired "location" $create.location "identity" $create.identity "minutes" $restore.timeoutMinutes }}
 ---

@@ -2,7 +2,7 @@
 {{/* Exports the expiry of the TLS Secret, for which no server has a metric. It is not a sidecar, so that adding it restarts no server. */}}
 {{- define "redis-sentinel@0.8.0.watchesCertificate" -}}
 {{- $disabled := regexFindAll "CertificateExpir" (join " " .Values.alerts.disabled) -1 }}
-{{- if and .Values.alerts.enabled .Values.tls.secretName (lt (len $disabled) 2) (not .midships.hasOlderHook) }}true{{ end }}
+{{- if and .Values.alerts.enabled .Values.tls.secretName (lt (len $disabled) 2) }}true{{ end }}
 {{- end }}
 {{- if include "redis-sentinel@0.8.0.watchesCertificate" . }}
 {{- $name := print (include "redis-sentinel@0.8.0.fullName" .) "-expiry" }}

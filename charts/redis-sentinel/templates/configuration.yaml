@@ -171,9 +171,7 @@ metadata:
 data:
   redis.conf: |
     {{- include "redis-sentinel@0.8.0.configuration" (merge (dict "online" true) $) | trim | nindent 4 }}
-  {{- /* `--reuse-values` can keep a hook image that cannot admit clients. Values of that age lack the checksum field. */}}
-  {{- $hookAdmits := dig "restore" "source" "s3" "checksum" "" .midships.hookValues }}
-  {{- if and .Values.restore.enabled $hookAdmits (include "redis-sentinel@0.8.0.implied" . | fromYaml).hasUsers (ne (include "redis-sentinel@0.8.0.siteRole" .) "Standby") }}
+  {{- if and .Values.restore.enabled (include "redis-sentinel@0.8.0.implied" . | fromYaml).hasUsers (ne (include "redis-sentinel@0.8.0.siteRole" .) "Standby") }}
   await-restore: "true"
   {{- end }}
   {{- if eq (include "redis-sentinel@0.8.0.siteRole" .) "Standby" }}

@@ -34,7 +34,6 @@ sizes:
 {{- $backup := get .Values "backup" | default (dict) }}
 {{- $features := set $parameters.features "backup" (and $backup.enabled $backup.schedule) }}
 {{- $_ := set $features "recorder" (and $backup.enabled (dig "continuous" "enabled" false $backup)) }}
-{{- $_ := set $features "guards" (not .midships.hasOldValues) }}
 {{- $_ := set $features "certificate" (include "redis-sentinel@0.8.0.watchesCertificate" .) }}
 {{- $text := .Files.Get "monitoring/alert-templates.json" | replace "@namespace@" .Release.Namespace | replace "@fullName@" $name }}
 {{- range $key, $number := merge (dict) $parameters.sizes $alerts.thresholds (dict "reservedPercent" 0 "reservedMebibytes" 0) }}

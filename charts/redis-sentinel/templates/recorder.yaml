@@ -1,22 +1,6 @@
 {{- include "redis-sentinel@0.8.0.prepare" . -}}
 {{/* The recorder for point-in-time recovery. It is not a sidecar, so that enabling it restarts no server. */}}
 {{- if and .Values.backup.enabled .Values.backup.continuous.enabled }}
-{{- if .midships.hasOlderHook }}
-{{- fail "backup.continuous.enabled: the hook image is too old to record. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
-{{- end }}
-{{- /* The fields that version 0.5.0 lacks count only where they differ from its behavior. */}}
-{{- $newer := dict }}
-{{- if .Values.backup.continuous.writeOnce }}
-{{- $_ := set $newer "writeOnce" true }}
-{{- end }}
-{{- if gt (int .Values.backup.continuous.intervalSeconds) 3 }}
-{{- $_ := set $newer "intervalSeconds" .Values.backup.continuous.intervalSeconds }}
-{{- end }}
-{{- if and $newer (has .midships.hookVersion (list "0.3" "0.4" "0.5")) }}
-{{- fail (print
-      "backup.continuous: the hook image is too old for intervalSeconds and writeOnce. Upgrade with --reset-then-reuse-values "
-      "instead of --reuse-values, and remove hook.image.tag if you set it.") }}
-{{- end }}
 {{- $fullName := include "redis-sentinel@0.8.0.fullName" . }}
 {{- $name := print $fullName "-recorder" }}
 {{- $record := dict "root" $ "command" "record" "flags" (list "--port" "9121") "account" $name
@@ -87,7 +71,7 @@ spec:
         {{- end }}
         {{- /* The recorder follows other changes without a restart. */}}
         {{- $settings := pick .Values.backup "destination" "compression" "encryption" }}
-        {{- $_ := set $settings "continuous" (merge $newer (omit .Values.backup.continuous "intervalSeconds" "writeOnce")) }}
+        {{- $_ := set $settings "continuous" .Values.backup.continuous }}
         {{- merge (dict "midships/configuration" (toJson $settings | sha256sum)) .Values.hook.annotations | toYaml | nindent 8 }}
     spec:
       {{- toYaml $pod | nindent 6 }}

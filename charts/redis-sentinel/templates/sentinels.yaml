@@ -31,7 +31,7 @@
       {{- include "redis-sentinel@0.8.0.resolveSecurity" $security }}
       securityContext:
         {{- include "redis-sentinel@0.8.0.podSecurityContext" $security | nindent 8 }}
-      {{- $isRare := and $.midships.rareProbes (not (or $.Values.sentinels.pod.livenessProbe $.Values.sentinels.pod.readinessProbe)) }}
+      {{- $isRare := not (or $.Values.sentinels.pod.livenessProbe $.Values.sentinels.pod.readinessProbe) }}
       {{- if $hasInit }}
       initContainers:
       {{- end }}
@@ -106,9 +106,9 @@
           startupProbe:
             exec:
               command: ["sh", "/scripts/sentinel-probe.sh"]
-            periodSeconds: {{ ternary 1 2 $.midships.fastStartup }}
+            periodSeconds: 1
             timeoutSeconds: 5
-            failureThreshold: {{ ternary 2 1 $.midships.fastStartup | mul 60 }}
+            failureThreshold: {{ mul 2 60 }}
           readinessProbe:
             exec:
               command: ["sh", "/scripts/sentinel-probe.sh"]

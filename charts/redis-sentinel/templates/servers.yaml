@@ -27,8 +27,8 @@
         {{- include "redis-sentinel@0.8.0.podSecurityContext" $security | nindent 8 }}
       {{- $isOnHost := eq .Values.persistence.storage.mode "HostPath" }}
       {{- $exporterSignsIn := and .Values.metrics.enabled (include "redis-sentinel@0.8.0.passwordSecret" .) }}
-      {{- $isRare := and $.midships.rareProbes (not (or $.Values.server.pod.livenessProbe $.Values.server.pod.readinessProbe
-              $exporterSignsIn $.Values.authentication.users $.Values.authentication.usersSecretName)) }}
+      {{- $isRare := not (or $.Values.server.pod.livenessProbe $.Values.server.pod.readinessProbe $exporterSignsIn
+            $.Values.authentication.users $.Values.authentication.usersSecretName) }}
       {{- if or $isOnHost $exporterSignsIn }}
       initContainers:
       {{- end }}
@@ -125,9 +125,9 @@
           startupProbe:
             exec:
               command: ["sh", "/scripts/probe.sh", "started"]
-            periodSeconds: {{ ternary 1 5 $.midships.fastStartup }}
+            periodSeconds: 1
             timeoutSeconds: 5
-            failureThreshold: {{ ternary 5 1 $.midships.fastStartup | mul (div (add (int .Values.server.pod.startupSeconds) 4) 5) }}
+            failureThreshold: {{ mul 5 (div (add (int .Values.server.pod.startupSeconds) 4) 5) }}
           # At once: a replica that is getting its data must not count as a server that another one may be missed for.
           readinessProbe:
             exec:

@@ -10,9 +10,10 @@
   {{- $all = lookup "v1" "ConfigMap" .Release.Namespace "" | default (dict) }}
 {{- end }}
 {{- $isLive := not (empty (or $installed $all)) }}
-{{- $isLegacy := and .Release.IsUpgrade (not $isLive) }}
-{{- if $installed }}
-  {{- $isLegacy = dig "data" "manifest.json" "{}" $installed | fromJson | dig "legacyDefaults" true }}
+{{- $isLegacy := false }}
+{{- with $installed.data }}
+  {{- /* Up to 0.7 this is in manifest.json. A release of 0.1 has neither. */}}
+  {{- $isLegacy = get . "manifest.json" | default (get . "rendering.json") | default "{}" | fromJson | dig "legacyDefaults" true }}
 {{- end }}
 {{- $isLegacy = eq .Values.platform.legacyDefaults "Enabled" (ternary "Auto" "" $isLegacy) }}
 {{- $apis := .Capabilities.APIVersions }}
@@ -26,35 +27,12 @@
 {{- $_ := set .midships "hasFlux" $hasFlux }}
 {{- $_ := set .midships "isGitOps" (or $hasFlux (not $isLive)) }}
 {{- $_ := set .midships "legacyDefaults" $isLegacy }}
-{{- $_ := set .midships "shortImages" $isLegacy }}
-{{- /* Without a cluster an older release looks like a new one. Keep its image names if a restart would lose its data. */}}
-{{- if and (not $isLive) (eq .Values.platform.legacyDefaults "Auto") (or (eq .Values.persistence.storage.mode "EmptyDir") (eq .Values.persistence.mode "None")) }}
-  {{- $_ := set .midships "shortImages" true }}
-{{- end }}
-{{- /* Whether startup probes run every second. A release keeps its period, because a change would restart its pods. Without a cluster,
-       the hook keeps the pods of an older release running. */}}
-{{- $isFast := and (not $isLegacy) (or $isLive (not (or (has .midships.hookVersion (list "0.1" "0.2" "0.3"))
-          (or (eq .Values.persistence.storage.mode "EmptyDir") (eq .Values.persistence.mode "None"))))) }}
-{{- if $installed }}
-  {{- $isFast = dig "data" "manifest.json" "{}" $installed | fromJson | dig "fastStartup" false }}
-{{- else if and $isLive .Release.IsUpgrade }}
-  {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
-  {{- if and (eq (dig "metadata" "labels" "midships/cluster" "" .) $name) (eq (dig "spec" "updateStrategy" "type" "" .) "OnDelete") }}
-  {{- $isFast = eq (first .spec.template.spec.containers | dig "startupProbe" "periodSeconds" 0 | int) 1 }}
-  {{- end }}
-  {{- end }}
-{{- end }}
-{{- $_ := set .midships "fastStartup" $isFast }}
 {{- $_ := set .midships "openShift" (eq .Values.platform.openShift "Enabled" (ternary "Auto" "" $assignsIds)) }}
 {{- $_ := set .midships "serviceMesh" (eq .Values.platform.serviceMesh "Enabled" (ternary "Auto" "" $hasMesh)) }}
 {{- /* helmfile renders every release as an install, with a cluster, before it runs kustomize. */}}
 {{- $_ := set .midships "uniqueObjects" (eq .Values.platform.uniqueObjects "Enabled" (ternary "Auto" "" (or .midships.isGitOps .Release.IsInstall))) }}
 {{- /* Whether extra manifests, a parent chart or a GitOps application may create Secrets in the same apply. */}}
 {{- $_ := set .midships "createsSecrets" (or .Values.serviceAccount.create (not (empty .Values.extraManifests)) (contains "/charts/" .Template.BasePath) (not $isLive)) }}
-{{- /* The hook sees the cluster, so it decides whether the release is from an older chart. */}}
-{{- if and (not $isLive) (eq .Values.platform.legacyDefaults "Auto") }}
-  {{- $_ := set .midships "legacy" (dict "values" (dict) "omitsIds" (and $assignsIds (eq .Values.platform.openShift "Auto"))) }}
-{{- end }}
 {{- end }}
 
 {{/* Raises each PVC's size to minimumVolumeSize. The rules and the hook see only the result. */}}
@@ -69,13 +47,10 @@
 {{- end }}
 {{- end }}
 
-{{/* Tells Cluster Autoscaler which emptyDir volumes hold no data. A release keeps the choice of its install, because a change
-     would restart its pods. */}}
+{{/* Tells Cluster Autoscaler which emptyDir volumes hold no data. */}}
 {{- define "redis@0.8.0.allowScaleDown" -}}
 {{- $key := "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" }}
-{{- $isDefault := false }}
-{{- $_ := set .midships "allowsScaleDown" $isDefault }}
-{{- if eq .Values.clusterAutoscaler "Enabled" (ternary "Auto" "" $isDefault) }}
+{{- if eq .Values.clusterAutoscaler "Enabled" }}
 {{- $sections := pick .Values "server" "sentinels" "haproxy" "brokers" "nameServers" "controllers" "proxy" "console" }}
 {{- /* An evicted server without persistence may lose its keys. A data volume is not in the list, so it keeps its pod too. */}}
 {{- if eq .Values.persistence.mode "None" }}{{ $sections = omit $sections "server" }}{{ end }}
@@ -119,7 +94,7 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
 {{- $needsThemFirst = or $needsThemFirst (include "redis@0.8.0.siteRole" .) (.Values.backup.continuous).enabled }}
 {{- /* The preflight check is a container of the pre-install Job, which saves a Job, while that Job only checks the user's Secret. */}}
 {{- $_ := set .midships "mergesPreflight" (and $isFirst (eq .Values.authentication.source "Secret") (not $prepares)) }}
-{{- $_ := set .midships "initsPassword" (and $isFirst .midships.hasCurrentHook (not $needsThemFirst) (not .Values.stopped) (eq .Values.authentication.source "Generated")) }}
+{{- $_ := set .midships "initsPassword" (and $isFirst (not $needsThemFirst) (not .Values.stopped) (eq .Values.authentication.source "Generated")) }}
 {{- /* Whether the pre-install Job has something of the user's to check, such as a Secret. */}}
 {{- $checks := eq .Values.authentication.source "Secret" }}
 {{- $_ := set .midships "beforeEvents" (print (ternary "" "pre-install," (not (or $prepares $checks))) "pre-upgrade,pre-rollback") }}
@@ -175,8 +150,8 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
           $name $own $empty $name $uninstall) }}
     {{- end }}
   {{- else if has $old.chart (list "rabbitmq" "redis" "redis-cluster" "redis-sentinel" "rocketmq") }}
-    {{- /* The subcharts of the first release have no manifest.json, and do not register their names. */}}
-    {{- if or (eq $name $own) (and $isRemoved (or $.Chart.IsRoot (hasKey .data "manifest.json"))) }}
+    {{- /* The subcharts of the first release have neither key, and do not register their names. */}}
+    {{- if or (eq $name $own) (and $isRemoved (or $.Chart.IsRoot (pick .data "rendering.json" "manifest.json"))) }}
     {{- fail (printf "chart: cannot change %s from the chart %s to redis, %s. %s" $name $old.chart $empty $migrate) }}
     {{- end }}
   {{- end }}

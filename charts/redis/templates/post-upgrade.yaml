@@ -99,18 +99,14 @@ rules:
 
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
-  {{- $rendering := dict "legacy" $.midships.legacy
-      "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
-  {{- if and $.Values.server.resizeInPlace (not $.midships.hasOlderHook) }}
+  {{- $rendering := dict "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
+  {{- if $.Values.server.resizeInPlace }}
   {{- $_ := set (set $rendering "keepsPods" true) "resizesPods" true }}
   - apiGroups: [""]
     resources: [pods/resize]
     resourceNames:
       - {{ $name }}-server-0
     verbs: [patch]
-  {{- end }}
-  {{- if and $.Values.stopped $.midships.hasOlderHook }}
-  {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
   {{- end }}
   {{- if $rendering.keepsPods }}
   # To label pods as up to date when only the chart has changed, or after a resize.

@@ -84,9 +84,9 @@
           startupProbe:
             exec:
               command: ["sh", "/scripts/probe.sh", "started"]
-            periodSeconds: {{ ternary 1 5 $.midships.fastStartup }}
+            periodSeconds: 1
             timeoutSeconds: 5
-            failureThreshold: {{ ternary 5 1 $.midships.fastStartup | mul (div (add (int .Values.server.pod.startupSeconds) 4) 5) }}
+            failureThreshold: {{ mul 5 (div (add (int .Values.server.pod.startupSeconds) 4) 5) }}
           readinessProbe:
             exec:
               command: ["sh", "/scripts/probe.sh", "ready"]

@@ -10,9 +10,10 @@
   {{- $all = lookup "v1" "ConfigMap" .Release.Namespace "" | default (dict) }}
 {{- end }}
 {{- $isLive := not (empty (or $installed $all)) }}
-{{- $isLegacy := and .Release.IsUpgrade (not $isLive) }}
-{{- if $installed }}
-  {{- $isLegacy = dig "data" "manifest.json" "{}" $installed | fromJson | dig "legacyDefaults" true }}
+{{- $isLegacy := false }}
+{{- with $installed.data }}
+  {{- /* Up to 0.7 this is in manifest.json. A release of 0.1 has neither. */}}
+  {{- $isLegacy = get . "manifest.json" | default (get . "rendering.json") | default "{}" | fromJson | dig "legacyDefaults" true }}
 {{- end }}
 {{- $isLegacy = eq .Values.platform.legacyDefaults "Enabled" (ternary "Auto" "" $isLegacy) }}
 {{- $apis := .Capabilities.APIVersions }}
@@ -25,17 +26,12 @@
 {{- $_ := set .midships "hasFlux" $hasFlux }}
 {{- $_ := set .midships "isGitOps" (or $hasFlux (not $isLive)) }}
 {{- $_ := set .midships "legacyDefaults" $isLegacy }}
-{{- $_ := set .midships "shortImages" $isLegacy }}
 {{- $_ := set .midships "openShift" (eq .Values.platform.openShift "Enabled" (ternary "Auto" "" $assignsIds)) }}
 {{- $_ := set .midships "serviceMesh" (eq .Values.platform.serviceMesh "Enabled" (ternary "Auto" "" $hasMesh)) }}
 {{- /* helmfile renders every release as an install, with a cluster, before it runs kustomize. */}}
 {{- $_ := set .midships "uniqueObjects" (eq .Values.platform.uniqueObjects "Enabled" (ternary "Auto" "" (or .midships.isGitOps .Release.IsInstall))) }}
 {{- /* Whether extra manifests, a parent chart or a GitOps application may create Secrets in the same apply. */}}
 {{- $_ := set .midships "createsSecrets" (or (not (empty .Values.extraManifests)) (contains "/charts/" .Template.BasePath) (not $isLive)) }}
-{{- /* The hook sees the cluster, so it decides whether the release is from an older chart. */}}
-{{- if and (not $isLive) (eq .Values.platform.legacyDefaults "Auto") }}
-  {{- $_ := set .midships "legacy" (dict "values" (dict) "omitsIds" (and $assignsIds (eq .Values.platform.openShift "Auto"))) }}
-{{- end }}
 {{- end }}
 
 {{/* The default image of an unpublished chart is a Docker Hub name that this project does not own, so it is never pulled. */}}
@@ -88,8 +84,8 @@
           $name $own $empty $name $uninstall) }}
     {{- end }}
   {{- else if has $old.chart (list "rabbitmq" "redis" "redis-cluster" "redis-sentinel" "rocketmq") }}
-    {{- /* The subcharts of the first release have no manifest.json, and do not register their names. */}}
-    {{- if or (eq $name $own) (and $isRemoved (or $.Chart.IsRoot (hasKey .data "manifest.json"))) }}
+    {{- /* The subcharts of the first release have neither key, and do not register their names. */}}
+    {{- if or (eq $name $own) (and $isRemoved (or $.Chart.IsRoot (pick .data "rendering.json" "manifest.json"))) }}
     {{- fail (printf "chart: cannot change %s from the chart %s to rocketmq-topic-transfer, %s. %s" $name $old.chart $empty $migrate) }}
     {{- end }}
   {{- end }}

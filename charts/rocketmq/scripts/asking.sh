@@ -18,18 +18,10 @@ apply_mode() {
 }
 apply_mode
 
-# Whether the pod's hook binary, which may be older than the chart, supports a request code.
-hook_supports() {
-  /midships/midships-hook send --help | grep -q " $1:"
-}
-
 # Sends a command and its body to the broker of a host, with its port unless that is the usual one; prints the answer. The
 # administration tool, which stands in where there is no bash, ends well whatever happens: its words count.
 ask() {
-  if [ -n "${MIDSHIPS_TLS:-}" ] && [ "$2" = 28 ] && ! hook_supports 28; then
-    # The hook image is older than 0.3.0.
-    ask_with_tool "$@"
-  elif [ -n "${MIDSHIPS_TLS:-}" ] || command -v bash >/dev/null; then
+  if [ -n "${MIDSHIPS_TLS:-}" ] || command -v bash >/dev/null; then
     sh /scripts/remoting.sh "$1" "$2" "$3"
   else
     ask_with_tool "$@"

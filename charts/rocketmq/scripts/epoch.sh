@@ -2,13 +2,8 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154
 
-# $1 is the newest request that the caller needs. Hook images before 0.4.0 lack even the default.
 can_ask_controllers() {
-  if [ -n "${MIDSHIPS_TLS:-}" ]; then
-    hook_supports "${1:-1002}"
-  else
-    command -v bash >/dev/null
-  fi
+  [ -n "${MIDSHIPS_TLS:-}" ] || command -v bash >/dev/null
 }
 
 # Sets $leader to the leading controller, and $elections to its record of the group $1.

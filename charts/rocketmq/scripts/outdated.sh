@@ -109,7 +109,7 @@ await_newer_peers() {
   if [ "${MIDSHIPS_BROKER_ID:-}" = 0 ]; then
     survey=survey_replicas
     remedy="run kubectl midships rebuild RELEASE $MIDSHIPS_POD_NAME --accept-data-loss to replace it with their copy"
-  elif [ -n "${MIDSHIPS_GROUP_HOSTS:-}" ] && [ -s /data/store/brokerIdentity ] && can_ask_controllers 219; then
+  elif [ -n "${MIDSHIPS_GROUP_HOSTS:-}" ] && [ -s /data/store/brokerIdentity ] && can_ask_controllers; then
     survey=survey_candidates remedy='one of them must be elected first'
   else
     return 0

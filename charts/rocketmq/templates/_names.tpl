@@ -33,7 +33,7 @@ app.kubernetes.io/name: rocketmq
 {{- $named := and (contains "/" .image.repository) (or (contains "." $first) (contains ":" $first) (eq $first "localhost")) }}
 {{- if $named }}
 {{- else if .root.Values.imageRegistry }}{{ .root.Values.imageRegistry }}/
-{{- else if not (.root.midships).shortImages }}docker.io/{{ if not (contains "/" .image.repository) }}library/{{ end }}
+{{- else }}docker.io/{{ if not (contains "/" .image.repository) }}library/{{ end }}
 {{- end }}{{ .image.repository }}:{{ .image.tag }}
 {{- end }}
 
@@ -231,10 +231,7 @@ limits:
 {{- define "rocketmq@0.8.0.brokerNameServerList" -}}
 {{- include "rocketmq@0.8.0.nameServerList" . }}
 {{- if eq .Values.nameServers.source "Own" }}
-{{- range .Values.nameServers.extraAddresses }}
-{{- if $.midships.hasOlderHook }}
-{{- fail "nameServers.extraAddresses: the hook image is too old for this field. Upgrade with --reset-then-reuse-values, and remove hook.image.tag if you set it." }}
-{{- end }};{{ . }}
+{{- range .Values.nameServers.extraAddresses }};{{ . }}
 {{- end }}
 {{- end }}
 {{- end }}

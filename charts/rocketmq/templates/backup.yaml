@@ -215,7 +215,7 @@ metadata:
 spec:
   {{- include "rocketmq@0.8.0.storeJob" $load | nindent 2 }}
 {{- end }}
-{{- if and $backup.enabled $.Values.brokers.enabled (not .midships.hasOlderHook) (not (has .midships.hookVersion (list "0.3" "0.4"))) }}
+{{- if and $backup.enabled $.Values.brokers.enabled }}
 {{- $replay := dict "root" $ "command" "restore" "flags" (list "--on-request") "account" (print $name "-replay")
     "desired" $create.desired "location" $create.location "identity" $create.identity "minutes" $restore.timeoutMinutes }}
 ---

@@ -215,20 +215,20 @@
             {{- if $startsClosed }}
             exec:
               command: ["sh", "/scripts/opening.sh"]
-            periodSeconds: {{ ternary 1 2 $.midships.fastStartup }}
+            periodSeconds: 1
             timeoutSeconds: 60
-            failureThreshold: {{ ternary 2 1 $.midships.fastStartup | mul (div (add (int $.Values.brokers.pod.startupSeconds) 31) 2) }}
-            {{- else if and $.midships.probesRegistration (or (eq $number 0) $.Values.controllers.enabled) }}
+            failureThreshold: {{ mul 2 (div (add (int $.Values.brokers.pod.startupSeconds) 31) 2) }}
+            {{- else if or (eq $number 0) $.Values.controllers.enabled }}
             exec:
               command: ["sh", "/scripts/opening.sh"]
-            periodSeconds: {{ ternary 1 5 $.midships.fastStartup }}
+            periodSeconds: 1
             timeoutSeconds: 60
-            failureThreshold: {{ ternary 5 1 $.midships.fastStartup | mul (div (add (int $.Values.brokers.pod.startupSeconds) 4) 5) }}
+            failureThreshold: {{ mul 5 (div (add (int $.Values.brokers.pod.startupSeconds) 4) 5) }}
             {{- else }}
             tcpSocket:
               port: {{ $port }}
-            periodSeconds: {{ ternary 1 5 $.midships.fastStartup }}
-            failureThreshold: {{ ternary 5 1 $.midships.fastStartup | mul (div (add (int $.Values.brokers.pod.startupSeconds) 4) 5) }}
+            periodSeconds: 1
+            failureThreshold: {{ mul 5 (div (add (int $.Values.brokers.pod.startupSeconds) 4) 5) }}
             {{- end }}
           readinessProbe:
             tcpSocket:

@@ -1,13 +1,6 @@
 {{- include "rocketmq@0.8.0.prepare" . -}}
 {{/* The pre-upgrade Job, with exactly the permissions that it needs. */}}
 {{- $name := include "rocketmq@0.8.0.fullName" . }}
-{{- if and .Values.brokers.enabled (or .midships.hasOlderHook (has .midships.hookVersion (list "0.3" "0.4" "0.5"))) }}
-{{- if or .Values.accessControl.users (and .Values.controllers.enabled (not (include "rocketmq@0.8.0.numbersBrokers" .))) }}
-{{- fail (print
-      "hook.image.tag: the hook image is too old for brokers.naming and accessControl.users. Upgrade with "
-      "--reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it.") }}
-{{- end }}
-{{- end }}
 {{- $pods := .midships.pods }}
 {{- $templates := dict }}
 {{- if eq .Values.nameServers.source "Own" }}
@@ -146,11 +139,6 @@ rules:
   {{- $replaces = or $replaces $.Values.controllers.storage.replaceVolumes }}
   {{- $labels = or $labels $.Values.controllers.storage.labels $.Values.controllers.storage.annotations }}
   {{- end }}
-  {{- if and (or $replaces $labels) (or $.midships.hasOlderHook (has $.midships.hookVersion (list "0.3" "0.4"))) }}
-  {{- fail (print
-        "storage: the hook image is too old for replaceVolumes, labels and annotations. Upgrade with --reset-then-reuse-values "
-        "instead of --reuse-values, and remove hook.image.tag if you set it.") }}
-  {{- end }}
   {{- if and $replaces $.Values.checkReplacements }}
   # To find out whether the new StorageClass exists.
   - apiGroups: [""]
@@ -171,16 +159,7 @@ rules:
 
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
-  {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.brokers.storage.mode "EmptyDir") false | empty | not) }}
-  {{- if and $.Values.stopped $.midships.hasOlderHook }}
-  {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
-  {{- end }}
-  {{- if and $.Values.brokers.enabled $.Values.brokers.discardUnreadMessages $.Values.brokers.discardGroups
-      (or $.midships.hasOlderHook (has $.midships.hookVersion (list "0.3" "0.4" "0.5"))) }}
-  {{- fail (print
-        "brokers.discardGroups: the hook image is too old for it, and would give up other groups too. Upgrade with "
-        "--reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it.") }}
-  {{- end }}
+  {{- $rendering := dict "keepsPods" (or $isOffline (eq $.Values.brokers.storage.mode "EmptyDir") false | empty | not) }}
   {{- if $rendering.keepsPods }}
   # To label pods as up to date when only the chart has changed, or after a resize.
   - apiGroups: [apps]

@@ -80,8 +80,8 @@
           startupProbe:
             tcpSocket:
               port: 9876
-            periodSeconds: {{ ternary 1 5 $.midships.fastStartup }}
-            failureThreshold: {{ ternary 5 1 $.midships.fastStartup | mul (div (add (int $.Values.nameServers.pod.startupSeconds) 4) 5) }}
+            periodSeconds: 1
+            failureThreshold: {{ mul 5 (div (add (int $.Values.nameServers.pod.startupSeconds) 4) 5) }}
           readinessProbe:
             tcpSocket:
               port: 9876

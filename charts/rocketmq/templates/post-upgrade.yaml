@@ -169,12 +169,9 @@ rules:
 
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
-  {{- $rendering := dict "legacy" $.midships.legacy
+  {{- $rendering := dict
       "keepsPods" (or $isOffline (eq $.Values.brokers.storage.mode "EmptyDir") $.Values.tls.secretName
         (eq (toString $.Values.outside.advertise) "LoadBalancer") | empty | not) }}
-  {{- if and $.Values.stopped $.midships.hasOlderHook }}
-  {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
-  {{- end }}
   {{- if $rendering.keepsPods }}
   # To label pods as up to date when only the chart has changed, or after a resize.
   - apiGroups: [apps]
@@ -244,12 +241,6 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-brokers"]
-    verbs: [get]
-  {{- end }}
-  {{- if $.midships.mayHaveOlderHook }}
-  - apiGroups: [""]
-    resources: [serviceaccounts]
-    resourceNames: ["{{ $name }}-after"]
     verbs: [get]
   {{- end }}
   {{- if or $.Values.proxy.enabled $.Values.console.enabled }}

@@ -13,12 +13,13 @@ use midships_client_kubernetes::{Api, ApplyMode, Client, ReleaseRef, UserFacingE
 use midships_model::charts;
 use midships_model::desired::DesiredRelease;
 use midships_model::input::HookInput;
+use midships_risks::deleted_files;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::checks::{UPGRADE_STARTED, conflict, upgrade_in_progress};
-use crate::{deleted_files, restart};
+use crate::restart;
 
 const FLAG: &str = "--action=";
 const RBAC: &str = "rbac.authorization.k8s.io";
@@ -116,7 +117,7 @@ async fn launch(
             arguments.extend(claim_arguments(&client, &targets).await?);
             arguments.push(format!("{FLAG}rebuild"));
             let probe = format!("{}-probe", place.full_name);
-            let probe = applied.desired.checks_admission().then_some(probe);
+            let probe = release.checks_admission().then_some(probe);
             rules = Some(rebuild_rules(&targets, probe));
         }
         (Action::RecoverControllers, None) => {
@@ -126,13 +127,8 @@ async fn launch(
     }
     let can_lose = rules.is_some() || action == Action::Reconcile;
     arguments.extend((accepts_loss && can_lose).then(|| "--accept-data-loss".to_owned()));
-    if takes_turns {
-        arguments.extend(
-            failed_upgrade(&client, &release)
-                .await
-                .map(|started| format!("--failed-upgrade={started}")),
-        );
-    }
+    let failed = failed_upgrade(&client, &release).await;
+    arguments.extend(failed.map(|started| format!("--failed-upgrade={started}")));
     match rules {
         None => Ok(create_job(&client, place, arguments).await?.name_any()),
         Some(rules) => create_job_with(&client, place, arguments, rules).await,

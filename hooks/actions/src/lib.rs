@@ -13,18 +13,13 @@
 //! and the Job share.
 
 pub mod checks;
-pub mod deleted_files;
 mod launch;
 pub mod probe;
 pub mod rabbitmq;
 pub mod redis;
 pub mod restart;
 pub mod rocketmq;
-pub mod stop_risk;
 pub mod successors;
 pub mod write;
 
 pub use launch::{Action, start, start_task};
-
-/// The prefix of the journal keys under which switchovers and rebuilds record their plans.
-pub const ACTION_JOURNAL: &str = "actions.";

@@ -98,7 +98,7 @@ pub(crate) async fn request(
     release: &DesiredRelease<Value>,
     pods: &[Pod],
 ) -> Result<()> {
-    if let Some(why) = refusal(&release.chart, &release.values) {
+    if let Some(why) = midships_model::charts::restart_refusal(&release.chart, &release.values) {
         return Err(UserFacingError::conflict(why));
     }
     let now = Timestamp::now().to_string();
@@ -154,13 +154,6 @@ async fn mark<'a>(pods: impl Fn() -> ResourceApi<'a, Pod>, pod: &Pod, now: &str)
 #[must_use]
 pub fn rollout_patch(time: &str) -> Value {
     json!({"spec": {"template": {"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": time}}}}})
-}
-
-/// Returns why a rolling restart is unsafe or disabled with these values, or `None` if it is
-/// allowed.
-#[must_use]
-pub fn refusal(chart: &str, values: &Value) -> Option<&'static str> {
-    midships_model::charts::restart_refusal(chart, values)
 }
 
 #[cfg(test)]

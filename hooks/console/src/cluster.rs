@@ -317,7 +317,7 @@ impl Transport<UserFacingError> for CallerApi<'_> {
     fn send<'a>(
         &'a self,
         object: &'a str,
-        request: http::Request<Vec<u8>>,
+        request: Request<Vec<u8>>,
     ) -> BoxFuture<'a, Result<Vec<u8>, UserFacingError>> {
         Box::pin(async move {
             let answer = self

@@ -35,3 +35,6 @@ pub use plan::{Plan, PlannedStep};
 pub use record::TaskRecord;
 pub use state::{Entry, Event, PlanState};
 pub use text::hash;
+
+/// The prefix of the journal keys under which switchovers and rebuilds record their plans.
+pub const ACTION_JOURNAL: &str = "actions.";

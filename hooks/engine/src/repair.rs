@@ -5,9 +5,7 @@ use crate::lease;
 use crate::remedy::Remedy::{Reapply, Rollback};
 use crate::report::Outcome;
 use crate::runner::{self, PlanningTime, REPAIR_PHASE, is_abandonable};
-use crate::step::{
-    Limits, Operation, OperationIdentity, PlanningOutcome, Problem, Responses, Step,
-};
+use crate::step::{Operation, OperationIdentity, PlanningOutcome, Problem, Responses, Step};
 use crate::world::{Interrupted, RunnerIo, StoreFault};
 
 /// The result of a self-healing run.

@@ -26,6 +26,7 @@ mod input;
 mod kubernetes;
 mod output;
 mod run;
+mod tasks;
 
 use std::process::ExitCode;
 

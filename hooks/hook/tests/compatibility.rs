@@ -19,12 +19,12 @@ use midships_engine::journal::Journal;
 use midships_engine::step::Step;
 use midships_engine::world::StoredJournal;
 use midships_model::desired::DesiredRelease;
+use midships_model::input::HookInput;
 use midships_model::redis::cluster_standby::{DataOrigin, StandbyRecord};
 use midships_model::{
     midships_console, nfs_storage, rabbitmq, redis, redis_cluster, redis_restore, redis_sentinel,
     rocketmq, rocketmq_topic_transfer,
 };
-use midships_operations_guards::rendering::RenderTimeInput;
 use midships_operations_guards::steps::GuardStep;
 use midships_operations_members::MemberStep;
 use midships_operations_rabbitmq::agent;
@@ -688,7 +688,12 @@ fn released_hook_inputs_open() {
         .map(|release| release.join("input.json"));
     let inputs: Vec<BTreeMap<String, String>> = inputs
         .filter(|path| path.exists())
-        .map(|path| read(&path))
+        .map(|path| {
+            let mut keys: BTreeMap<String, String> = read(&path);
+            let desired = std::fs::read_to_string(path.with_file_name("desired.json"));
+            keys.insert("desired.json".to_owned(), desired.unwrap());
+            keys
+        })
         .collect();
     assert!(
         inputs
@@ -696,8 +701,8 @@ fn released_hook_inputs_open() {
             .any(|keys| keys.contains_key("connection.json"))
     );
     for keys in inputs {
-        let rendering = RenderTimeInput::read(|key| keys.get(key).cloned()).unwrap();
-        assert_eq!(rendering.has_guards, keys.contains_key("rendering.json"));
+        let input = HookInput::read(&|key| keys.get(key).cloned()).unwrap();
+        let rendering = input.rendering;
         let parsed = |key: &str| {
             keys.get(key)
                 .map_or(Value::Null, |text| serde_json::from_str(text).unwrap())
@@ -712,7 +717,11 @@ fn released_hook_inputs_open() {
             .into_iter()
             .flatten()
         {
-            assert_eq!(rendering.manifest.values.get(path), Some(value), "{path}");
+            assert_eq!(
+                midships_model::condition::at(&input.desired.values, path),
+                Some(value),
+                "{path}"
+            );
         }
         assert_eq!(
             rendering.creates_secrets,
@@ -723,39 +732,4 @@ fn released_hook_inputs_open() {
             stored("connection.json", "connection")["data"]
         );
     }
-}
-
-/// `Rendering` cannot be serialized, so a field counts as read if removing it changes the result.
-#[test]
-fn every_field_of_a_released_rendering_is_read() {
-    let mut fields = 0;
-    for release in fixtures("releases") {
-        let path = release.join("input.json");
-        if !path.exists() {
-            continue;
-        }
-        let keys: BTreeMap<String, String> = read(&path);
-        let Some(text) = keys.get("rendering.json") else {
-            continue;
-        };
-        let opened = |fields: &serde_json::Map<String, Value>| {
-            let only = |key: &str| {
-                (key == "rendering.json").then(|| serde_json::json!(fields).to_string())
-            };
-            format!("{:?}", RenderTimeInput::read(only).unwrap())
-        };
-        let stored: serde_json::Map<String, Value> = serde_json::from_str(text).unwrap();
-        for field in stored.keys() {
-            let mut others = stored.clone();
-            others.remove(field);
-            assert_ne!(
-                opened(&others),
-                opened(&stored),
-                "{}: {field}",
-                path.display()
-            );
-            fields += 1;
-        }
-    }
-    assert!(fields > 0);
 }

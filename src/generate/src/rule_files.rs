@@ -81,7 +81,7 @@ pub(crate) fn of(
         .collect();
     let data = json!({
         "rules": described(&rules),
-        "advisories": described(&advisories),
+        "advisories": described(advisories),
         "required": required.collect::<Value>(),
         "conditions": conditions.collect::<Value>(),
         "containers": { "reserved": names, "allowed": containers::ALLOWED, "hint": containers::HINT },

@@ -68,7 +68,7 @@ impl Judge<'_> {
         let is_beyond_schema = |finding: &Finding| {
             let mut same_id = rules.iter().filter(|rule| rule.id == finding.rule);
             [containers::RULE, "offering-bound"].contains(&finding.rule.as_str())
-                || same_id.any(|rule| rule.id != REQUIRED || rule.allowed == finding.allowed)
+                || same_id.any(|rule| rule.id != REQUIRED || rule.allowed() == finding.allowed)
         };
         let mut numbers = trees::Numbers(1);
         let refused = (self.validate)("{}");

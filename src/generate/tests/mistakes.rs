@@ -87,7 +87,7 @@ fn the_catalogue_has_every_check_and_each_name_once() {
     }
     let mut all = BTreeSet::new();
     for model in models() {
-        let rules = [model.rules(), model.advisories()].concat();
+        let rules = [model.rules(), model.advisories.to_vec()].concat();
         let checks = CHECKS.iter().map(|(check, _)| *check);
         let known: BTreeSet<&str> = checks.chain(rules.iter().map(|rule| rule.id)).collect();
         // The transfer needs `topic` or `topics`, and its rule for that keeps the released id `required`.
@@ -214,7 +214,7 @@ fn rules_page() -> String {
         `helm install` and `helm upgrade` refuse a new violation of these rules, as do `midships change` and\n\
         `midships check --before`. A field that already violates one gets a warning in NOTES. Plain `midships check` always\n\
         warns. Under Argo CD, the pre-upgrade Job makes this decision.\n";
-    text + &rule_table(ChartModel::advisories)
+    text + &rule_table(|model| model.advisories.to_vec())
 }
 
 /// A table in which charts that share a rule share its row.
@@ -222,7 +222,7 @@ fn rule_table(rules_of: fn(&ChartModel) -> Vec<Rule>) -> String {
     let mut rows = BTreeMap::<_, Vec<_>>::new();
     for model in models() {
         for rule in rules_of(model) {
-            rows.entry((rule.id, rule.allowed, rule.hint))
+            rows.entry((rule.id, rule.allowed(), rule.hint))
                 .or_default()
                 .push(model.chart);
         }

@@ -1,6 +1,7 @@
 //! A type-erased interface to a chart's schema, validation rules and upgrade assessment.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
@@ -63,6 +64,12 @@ pub struct ChartModel {
     managed_keys: fn() -> Vec<(String, String)>,
     assess: fn(&Value, &Value, &mut UpgradeAssessment),
     estimate: fn(&Value, &[String]) -> Option<u32>,
+}
+
+impl fmt::Debug for ChartModel {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(self.chart)
+    }
 }
 
 impl ChartModel {

@@ -18,7 +18,8 @@ pub(crate) fn values(desired: &mut DesiredRelease<Value>, key: &dyn Fn(&str) -> 
         values.shift_remove("global");
     }
     let changed = &parsed(key("manifest.json"))["values"];
-    let fields = charts::description(&desired.chart).map(|it| it.fields());
+    let fields =
+        charts::description(&desired.chart).map(super::description::ChartDescription::fields);
     for field in fields.unwrap_or_default() {
         let place = field
             .path

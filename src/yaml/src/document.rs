@@ -115,17 +115,20 @@ pub struct Node<'t> {
 
 impl Node<'_> {
     /// The kind of the node's tag, if it has one.
+    #[must_use]
     pub fn tag_kind(&self) -> Option<&TagKind> {
         self.tag.as_ref().map(|tag| &tag.kind)
     }
 
     /// Whether Helm treats this node as a merge key. An alias of `<<` is an ordinary key.
+    #[must_use]
     pub fn is_merge_key(&self) -> bool {
         matches!(&self.content, NodeContent::Scalar { text, .. } if text == MERGE)
             && (self.is_open() || self.tag_kind() == Some(&TagKind::Merge))
     }
 
     /// Whether this is a plain, untagged scalar, which may resolve to a number, Boolean or null.
+    #[must_use]
     pub fn is_open(&self) -> bool {
         matches!(
             self.content,
@@ -192,21 +195,25 @@ impl<'t> Document<'t> {
     }
 
     /// The root node, or `None` if the document is empty.
+    #[must_use]
     pub fn root(&self) -> Option<NodeId> {
         (!self.nodes.is_empty()).then_some(NodeId(0))
     }
 
     /// The node with this ID.
+    #[must_use]
     pub fn node(&self, id: NodeId) -> Option<&Node<'t>> {
         self.nodes.get(id.0)
     }
 
     /// Looks up an anchor ID. A redefined anchor name gets a new ID, so each alias is unambiguous.
+    #[must_use]
     pub fn anchored(&self, anchor: usize) -> Option<NodeId> {
         self.anchors.get(&anchor).copied()
     }
 
     /// The children of a node, in source order.
+    #[must_use]
     pub fn children(&self, id: NodeId) -> ChildNodes<'_, 't> {
         ChildNodes {
             document: self,
@@ -215,6 +222,7 @@ impl<'t> Document<'t> {
     }
 
     /// The keys and values of a mapping. Empty for other nodes.
+    #[must_use]
     pub fn entries(&self, id: NodeId) -> MappingEntries<'_, 't> {
         let mapping = matches!(
             self.node(id).map(|node| &node.content),
@@ -228,6 +236,7 @@ impl<'t> Document<'t> {
     }
 
     /// The items of a sequence. Empty for other nodes.
+    #[must_use]
     pub fn items(&self, id: NodeId) -> ChildNodes<'_, 't> {
         let mut children = self.children(id);
         if !self.is_sequence(id) {
@@ -237,6 +246,7 @@ impl<'t> Document<'t> {
     }
 
     /// Whether a node is a sequence.
+    #[must_use]
     pub fn is_sequence(&self, id: NodeId) -> bool {
         matches!(
             self.node(id).map(|node| &node.content),
@@ -245,6 +255,7 @@ impl<'t> Document<'t> {
     }
 
     /// Looks up a key in a mapping. As in Helm, the last of duplicate keys wins.
+    #[must_use]
     pub fn get(&self, id: NodeId, key: &str) -> Option<NodeId> {
         self.entries(id)
             .filter(|&(name, _)| self.text(name) == Some(key))
@@ -253,11 +264,13 @@ impl<'t> Document<'t> {
     }
 
     /// The value at a path of keys.
+    #[must_use]
     pub fn find(&self, id: NodeId, path: &[&str]) -> Option<NodeId> {
         path.iter().try_fold(id, |id, key| self.get(id, key))
     }
 
     /// The text of a scalar, regardless of its type.
+    #[must_use]
     pub fn text(&self, id: NodeId) -> Option<&str> {
         let node = self.node(id)?;
         match (&node.content, node.tag_kind()) {
@@ -268,11 +281,13 @@ impl<'t> Document<'t> {
     }
 
     /// The text at a path of keys.
+    #[must_use]
     pub fn text_at(&self, id: NodeId, path: &[&str]) -> Option<&str> {
         self.text(self.find(id, path)?)
     }
 
     /// Whether a node is a YAML null.
+    #[must_use]
     pub fn is_null(&self, id: NodeId) -> bool {
         self.node(id).is_some_and(|node| {
             (node.is_open() || node.tag_kind() == Some(&TagKind::Null))
@@ -282,6 +297,7 @@ impl<'t> Document<'t> {
 
     /// Converts a node to JSON. Aliases and merge keys are not resolved, so a document that has
     /// them must be expanded first.
+    #[must_use]
     pub fn value(&self, id: NodeId) -> Value {
         let Some(node) = self.node(id) else {
             return Value::Null;
@@ -340,6 +356,7 @@ pub struct DocumentReader<'t> {
 
 impl<'t> DocumentReader<'t> {
     /// Starts at the beginning of a text.
+    #[must_use]
     pub fn new(text: &'t str) -> Self {
         let options = granit_parser::options! {
             emit_comments: false,
@@ -355,6 +372,9 @@ impl<'t> DocumentReader<'t> {
     }
 
     /// Parses the next document. Returns `None` at the end of the text.
+    ///
+    /// # Errors
+    /// When the text is not YAML that Helm reads in the same way.
     pub fn next_document(&mut self) -> Result<Option<Document<'t>>, ScanError> {
         let mut document = Document::default();
         self.open.clear();
@@ -365,7 +385,7 @@ impl<'t> DocumentReader<'t> {
                     (document.line, document.start) = (
                         span.start.line(),
                         span.start.byte_offset().unwrap_or_default(),
-                    )
+                    );
                 }
                 Event::DocumentEnd => return Ok(Some(document)),
                 Event::StreamEnd => return Ok(None),

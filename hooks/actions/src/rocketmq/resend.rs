@@ -20,7 +20,7 @@ use midships_questions_rocketmq::QueryScope;
 use midships_questions_rocketmq::dead_letters::{READABLE, original_topic, parked, topic_of};
 use midships_questions_rocketmq::masters::{BrokerTransport, Master, masters};
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::destination::{self, ConsumerType, POP_REMEDY, pop_topic, push_topic};
 use super::survey::{all_masters, unanswered};

@@ -1,10 +1,6 @@
 //! Access to the Kubernetes API with the RBAC permissions of a user of the CLI or the console.
 
-use futures::future::BoxFuture;
-use http::Request;
 use kube::Resource;
-use serde::de::DeserializeOwned;
-use serde_json::value::RawValue;
 use snafu::Snafu;
 
 use crate::client::Client;

@@ -43,5 +43,5 @@ pub use kubeconfig::ContextSelection;
 pub use objects::{Answer, Command, ConfigMap, DataVolume, Pod, Pvc, Query, StatefulSet};
 pub use place::ReleaseRef;
 pub use release::Revision;
-pub use resources::{ApplyMode, ResourceApi};
+pub use resources::{ApplyMode, ResourceApi, Transport};
 pub use store::JournalAndLeaseStore;

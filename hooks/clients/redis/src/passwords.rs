@@ -4,7 +4,6 @@
 //! No response, error or command that this module returns contains a password.
 
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
 
 use redis::Value;
 use secrecy::{ExposeSecret, SecretString};

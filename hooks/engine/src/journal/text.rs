@@ -1,7 +1,5 @@
 //! Serializes, hashes and truncates the text stored in a journal.
 
-use std::fmt::Write as _;
-
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 

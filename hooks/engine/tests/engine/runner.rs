@@ -672,7 +672,7 @@ fn operations_without_work_share_one_pause_after_a_change() {
         assert_eq!(outcome, Ok(Outcome::Done { changed: true }));
         world.now()
     };
-    let pause = ChangeSetting::to(2).limits().poll_milliseconds;
+    let pause = ChangeSetting::to(2).identity().limits.poll_milliseconds;
     let added = elapsed(5) - elapsed(0);
     assert!((pause..3 * pause).contains(&added), "{added} ms");
 }

@@ -9,9 +9,10 @@ use midships_backup_redis::continuous::point::{LogPosition, RecoveryTarget};
 use midships_backup_redis::restore;
 use midships_engine::step::Problem;
 
-use super::times;
-use crate::input::arguments::{OutputFormat, SecretMounts};
+use crate::input::arguments::SecretMounts;
 use crate::input::confirmation::SkipConfirmationFlag;
+use crate::input::times;
+use crate::output::context::OutputFormat;
 
 const LOCAL: &str = "Without Kubernetes";
 /// The arguments that select a release in Kubernetes. They conflict with options such as `--store`,

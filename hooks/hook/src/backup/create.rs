@@ -18,14 +18,16 @@ use midships_model::redis::cluster_standby;
 use midships_model::redis::replication::Role;
 
 use super::arguments::{self as flags, CreateArguments};
-use super::job::{LOCAL_PATIENCE, ReleaseSettings, expect_progress, note, succeeded};
 use super::running;
-use super::subject::BackupOrRestoreServers;
-use super::{delegate, restore, storage};
+use super::{delegate, restore};
 use crate::families::redis;
-use crate::input::arguments::{SecretMounts, job_name};
+use crate::input::arguments::SecretMounts;
+use crate::output::context::job_name;
 use crate::output::failure::Failure;
 use crate::output::log::format_problem;
+use crate::tasks::job::{LOCAL_PATIENCE, ReleaseSettings, expect_progress, note, succeeded};
+use crate::tasks::storage;
+use crate::tasks::subject::BackupOrRestoreServers;
 
 const TASK: TaskOptions = TaskOptions {
     name: "create_backup",
@@ -182,7 +184,7 @@ impl BackupRequest {
                 LOCAL_PATIENCE,
             )?,
             destination: BackupDestination {
-                store: storage::local(&arguments.place, arguments.checksums)?
+                store: super::local_store::open(&arguments.place, arguments.checksums)?
                     .spooling(storage::spool_directory(), u64::MAX),
                 encoding: Encoding::new(compression, &arguments.recipient)?,
                 installation: "local".to_owned(),

@@ -14,7 +14,7 @@ use midships_engine::task::TaskHandle;
 use midships_operations_guards::objects::{ObjectMetadataAccess, reference};
 use serde_json::{Value, json};
 
-use super::job::ReleaseHandle;
+use crate::tasks::job::ReleaseHandle;
 
 /// Returns the spec of a separate Job that mounts the backup PVC and takes the backup. Returns
 /// `None` if this hook Job takes the backup itself.

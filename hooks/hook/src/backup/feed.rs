@@ -25,9 +25,7 @@ use midships_model::redis_cluster::replication::ClusterReplication;
 use midships_operations_redis::cluster_standby::{configuration, incompatibility};
 
 use super::arguments::FeedArguments;
-use super::job::{ReleaseHandle, mismatch, note};
 use super::record::mounted;
-use super::storage;
 use crate::families::redis;
 use crate::input::arguments::SecretMounts;
 use crate::input::certificates::{certificates, private_key, unusable};
@@ -36,6 +34,8 @@ use crate::output::clock::Clock;
 use crate::output::failure::Failure;
 use crate::output::listening::any_address;
 use crate::output::metrics::{self, gauge};
+use crate::tasks::job::{ReleaseHandle, mismatch, note};
+use crate::tasks::storage;
 
 // The alert rules in the model's `monitoring/redis.rs` read these metrics.
 const LAG: &str = "midships_standby_lag_seconds";
@@ -100,7 +100,7 @@ impl StandbyFeeder {
     /// stayed the same. A new role does not count, because Helm then deletes this Deployment.
     fn is_outdated(&self, arguments: &FeedArguments) -> Option<bool> {
         let file = mounted(&arguments.source.desired).ok()?.file;
-        let replication = file.desired.cluster_replication();
+        let replication = &file.desired.cluster_replication();
         let digest = configuration(&redis::desired(&file).ok()?, replication);
         Some(replication.role == self.replication.role && digest != self.settings.configuration)
     }

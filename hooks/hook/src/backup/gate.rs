@@ -3,10 +3,10 @@
 use midships_engine::step::Problem;
 use midships_engine::task::TaskHandle;
 
-use super::job::ReleaseHandle;
 use super::running;
-use super::subject::BackupOrRestoreServers;
 use crate::input::arguments::SecretMounts;
+use crate::tasks::job::ReleaseHandle;
+use crate::tasks::subject::BackupOrRestoreServers;
 
 const CONFIGURATION: &str = "configuration";
 // The ConfigMap keys that gate.sh reads. The chart writes `await-restore` to block clients, and the

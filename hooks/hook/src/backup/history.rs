@@ -8,10 +8,10 @@ use serde_json::{Value, json};
 
 use super::arguments::HistoryArguments;
 use super::inspect;
-use super::job::succeeded;
-use crate::input::arguments::OutputFormat;
+use crate::output::context::OutputFormat;
 use crate::output::failure::Failure;
 use crate::output::log;
+use crate::tasks::job::succeeded;
 
 const COLUMNS: [Column; 7] = [
     Column::Text("TIME"),

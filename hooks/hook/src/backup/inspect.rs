@@ -21,14 +21,15 @@ use midships_engine::task::{TaskHandle, TaskOptions};
 use serde_json::{Value, json};
 
 use super::arguments::{BackupSelection, SourceRelease, StoreArguments};
-use super::job::{ReleaseSettings, note, succeeded};
 use super::restore_request::check_latest_backup;
 use super::workshop::TemporaryServerSetup;
-use super::{messages, storage, windows};
-use crate::input::arguments::OutputFormat;
+use super::{messages, windows};
+use crate::output::context::OutputFormat;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log::{self, format_problem};
+use crate::tasks::job::{ReleaseSettings, note, succeeded};
+use crate::tasks::storage;
 
 pub(crate) const TASK: TaskOptions = TaskOptions {
     name: "read_backup",
@@ -51,7 +52,7 @@ pub(crate) fn task(output: OutputFormat) -> TaskOptions {
 /// Opens the backup directory of the release, or of the other release that `from` names.
 pub(crate) fn store(place: &StoreArguments, from: Option<&str>) -> Result<Store, Failure> {
     let Some(path) = &place.desired else {
-        return Ok(storage::local(place, None)?);
+        return Ok(super::local_store::open(place, None)?);
     };
     let settings = ReleaseSettings::read(path)?;
     Ok(match from {

@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::arguments::KeysArguments;
 use super::inspect;
-use crate::input::arguments::OutputFormat;
+use crate::output::context::OutputFormat;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log;

@@ -8,8 +8,8 @@ use midships_model::fields::StorageMode;
 use midships_model::view::ReleaseValues;
 
 use super::gate;
-use super::job::{ReleaseHandle, ReleaseSettings};
-use super::subject::BackupOrRestoreServers;
+use crate::tasks::job::{ReleaseHandle, ReleaseSettings};
+use crate::tasks::subject::BackupOrRestoreServers;
 
 const SUFFIX: &str = "restored";
 const REQUEST: &str = "request";

@@ -20,15 +20,17 @@ use midships_model::redis::replication::Role;
 use midships_questions_releases::recorder as keys;
 
 use super::arguments::RecordArguments;
-use super::job::{LOCAL_PATIENCE, ReleaseHandle, ReleaseSettings, mismatch, note, succeeded};
 use super::messages::site::{PlaintextBrokers, ReleaseBrokers};
-use super::storage;
-use super::subject::BackupOrRestoreServers;
 use crate::families::{self, redis};
 use crate::input::desired::DesiredFile;
 use crate::kubernetes::connection;
 use crate::output::failure::Failure;
 use crate::output::metrics;
+use crate::tasks::job::{
+    LOCAL_PATIENCE, ReleaseHandle, ReleaseSettings, mismatch, note, succeeded,
+};
+use crate::tasks::storage;
+use crate::tasks::subject::BackupOrRestoreServers;
 
 // The alert rules in the model's `monitoring/common.rs` read these metrics.
 const RECOVERABLE: &str = "midships_recorder_recoverable_timestamp_seconds";
@@ -67,7 +69,7 @@ impl RecorderHost for &Recorder<'_> {
         let (store, encoding) = match place.desired.as_deref().map(mounted).transpose()? {
             Some(settings) => (settings.store()?, settings.encoding()?),
             None => (
-                storage::local(place, self.arguments.checksums)?,
+                super::local_store::open(place, self.arguments.checksums)?,
                 Encoding::default(),
             ),
         };

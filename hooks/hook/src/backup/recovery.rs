@@ -9,12 +9,13 @@ use midships_model::backup as values;
 use serde_json::json;
 
 use super::arguments::RestoreArguments;
-use super::job::ReleaseSettings;
+use super::messages;
 use super::restore::{self, ON_DEMAND};
 use super::restore_request::{RestoreCheckpoint, RestoreRequest, task_names};
-use super::{messages, times};
-use crate::input::arguments::job_name;
+use crate::input::times;
+use crate::output::context::job_name;
 use crate::output::failure::Failure;
+use crate::tasks::job::ReleaseSettings;
 
 /// A restore of selected keys has its own entry in the journal. It must not count as a restore of
 /// the whole release, whether it finishes or not.

@@ -9,12 +9,13 @@ use super::arguments::{
     BackupCommand, BackupSelection, HistoryArguments, RecordArguments, RestoreArguments,
     SourceRelease,
 };
-use super::{preview, times};
-use crate::input::arguments::{ON_TERMINAL, OutputFormat};
+use super::preview;
+use crate::input::arguments::ON_TERMINAL;
+use crate::input::times;
 use crate::kubernetes::{connection, job_log, lookup};
+use crate::output::context::OutputFormat;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
-use crate::output::log;
 
 /// Runs the command in a Job. Returns `None` if the command names no release.
 pub(crate) fn run(command: &BackupCommand) -> Option<Result<Exit, Failure>> {

@@ -11,14 +11,14 @@ use midships_model::backup::location::StoreType;
 use midships_model::{backup as values, redis_restore};
 use serde_json::json;
 
-use super::job::{ReleaseHandle, ReleaseSettings, note, succeeded};
 use super::restore_request::{RestoreCheckpoint, RestoreRequest, directory, task_names};
-use super::subject::BackupOrRestoreServers;
 use super::{arguments as flags, gate, live_copy, preview, receipt, running};
 use crate::input::arguments::SecretMounts;
 use crate::output::clock::Clock;
 use crate::output::failure::Failure;
 use crate::output::log::format_problem;
+use crate::tasks::job::{ReleaseHandle, ReleaseSettings, note, succeeded};
+use crate::tasks::subject::BackupOrRestoreServers;
 
 const REPEAT: &str = "to restore it again, reinstall this release";
 const AT_INSTALL: TaskOptions = TaskOptions {

@@ -23,14 +23,15 @@ use midships_model::backup as values;
 use midships_model::redis_restore::LiveSource;
 use serde::{Deserialize, Serialize};
 
-use super::job::{LOCAL_PATIENCE, ReleaseHandle, expect_progress};
 use super::live_copy::{self, LiveCopyAttempt};
 use super::running;
-use super::subject::BackupOrRestoreServers;
 use super::workshop::TemporaryServerSetup;
-use super::{arguments as flags, receipt, storage, undo};
+use super::{arguments as flags, receipt, undo};
 use crate::families::redis;
 use crate::input::arguments::SecretMounts;
+use crate::tasks::job::{LOCAL_PATIENCE, ReleaseHandle, expect_progress};
+use crate::tasks::storage;
+use crate::tasks::subject::BackupOrRestoreServers;
 
 /// The tasks that keep a [`RestoreCheckpoint`] in the target's journal.
 pub(crate) mod task_names {
@@ -131,7 +132,8 @@ impl<'a> RestoreRequest<'a> {
                 &place.access,
                 LOCAL_PATIENCE,
             )?,
-            store: storage::local(place, None)?.spooling(storage::spool_directory(), u64::MAX),
+            store: super::local_store::open(place, None)?
+                .spooling(storage::spool_directory(), u64::MAX),
             skip_failed_commands: false,
             is_own: false,
             skip_memory_check: false,

@@ -2,11 +2,11 @@
 
 use midships_engine::step::Problem;
 
-use super::job::{ReleaseHandle, mismatch};
-use super::subject::BackupOrRestoreServers;
 use crate::families;
 use crate::input::arguments::SecretMounts;
 use crate::kubernetes::admission;
+use crate::tasks::job::{ReleaseHandle, mismatch};
+use crate::tasks::subject::BackupOrRestoreServers;
 
 /// Returns the servers of a release, after waiting for the network policies to admit this pod.
 pub(crate) fn servers(

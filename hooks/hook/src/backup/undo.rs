@@ -10,8 +10,8 @@ use midships_engine::task::TaskHandle;
 use midships_model::backup::Backup;
 use midships_model::backup::location::StoreType;
 
-use super::job::ReleaseHandle;
-use crate::input::arguments::job_name;
+use crate::output::context::job_name;
+use crate::tasks::job::ReleaseHandle;
 
 const START_TIMEOUT: Duration = Duration::from_mins(3);
 

@@ -4,12 +4,12 @@ use midships_engine::task::TaskOptions;
 use midships_model::backup::Restore;
 
 use super::gate;
-use super::job::{ReleaseSettings, note, succeeded};
-use super::subject::BackupOrRestoreServers;
 use crate::families;
 use crate::input::arguments::SecretMounts;
 use crate::input::desired::DesiredFile;
 use crate::output::failure::Failure;
+use crate::tasks::job::{ReleaseSettings, note, succeeded};
+use crate::tasks::subject::BackupOrRestoreServers;
 
 const TASK: TaskOptions = TaskOptions {
     name: "abandon_restore",

@@ -9,11 +9,11 @@ use midships_engine::step::Problem;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::arguments::StoreArguments;
-use super::job::mismatch;
-use super::storage;
 use crate::input::desired::DesiredFile;
 use crate::kubernetes::connection;
 use crate::output::failure::Failure;
+use crate::tasks::job::mismatch;
+use crate::tasks::storage;
 
 // The mount points in the template redis/templates/backup.yaml.
 const SERVER_CONFIGURATION: &str = "/backup/server/redis.conf";

@@ -7,8 +7,8 @@ use midships_answers::{Column, Problem, table};
 use midships_client_kubernetes::ContextSelection;
 use serde::Serialize;
 
-use crate::input::arguments::OutputFormat;
 use crate::kubernetes::connection::runtime;
+use crate::output::context::OutputFormat;
 use crate::output::exit::Exit;
 use crate::output::log;
 

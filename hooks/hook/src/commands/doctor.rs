@@ -19,9 +19,9 @@ use serde_json::Value;
 
 use super::contexts::{self, ClusterReleases, ContextResponse, cluster_table};
 use super::releases::{ReleaseSelection, found, problem};
-use crate::input::arguments::OutputFormat;
 use crate::kubernetes::connection::run_command;
 use crate::kubernetes::lookup::{UserKubernetesClient, with_release};
+use crate::output::context::OutputFormat;
 use crate::output::exit::Exit;
 use crate::output::log;
 use crate::output::response::print;

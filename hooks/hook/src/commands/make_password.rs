@@ -9,8 +9,8 @@ use ring::rand::{SecureRandom, SystemRandom};
 use secrecy::SecretString;
 use serde_json::json;
 
-use crate::input::arguments::job_name;
 use crate::kubernetes::connection::run_command;
+use crate::output::context::job_name;
 use crate::output::exit::Exit;
 use crate::output::log;
 

@@ -11,9 +11,10 @@ use midships_questions_releases::{self as questions, ReleaseRef, releases};
 use serde::Serialize;
 
 use super::contexts::{self, ClusterReleases, ContextResponse, cluster_table};
-use crate::input::arguments::{OutputFormat, TopologyFormat};
+use crate::input::arguments::TopologyFormat;
 use crate::kubernetes::connection::run_command;
 use crate::kubernetes::lookup::{UserKubernetesClient, with_release};
+use crate::output::context::OutputFormat;
 use crate::output::exit::Exit;
 use crate::output::log;
 use crate::output::response::{draw, print};

@@ -1,9 +1,9 @@
 //! `status`: prints a release's journal and lease holder.
 
 use clap::Args;
-use midships_actions::ACTION_JOURNAL;
 use midships_client_kubernetes::{JournalAndLeaseStore, degradation};
 use midships_engine::journal;
+use midships_engine::journal::ACTION_JOURNAL;
 use midships_engine::world::LeaseRecord;
 use midships_questions_releases::ReleaseRef;
 use midships_questions_releases::doctor::{DiagnosisDepth, examine_to};

@@ -5,11 +5,11 @@ use std::convert::Infallible;
 use std::future::Future;
 
 use k8s_openapi::api::core::v1::Pod;
-use midships_actions::deleted_files;
 use midships_client_kubernetes::{self as kubernetes, Client};
 use midships_engine::runner::PlanningTime;
 use midships_engine::step::{Operation, Problem, RequestFailure};
 use midships_engine::world::CommandFault;
+use midships_risks::deleted_files;
 
 /// Executes the queries and commands of a family's steps. Every command ends within
 /// [`midships_client_kubernetes::TIMEOUT`].

@@ -11,7 +11,7 @@ use midships_client_kubernetes::{Client, Error, JournalAndLeaseStore};
 use midships_engine::step::Moment;
 use midships_engine::world::{LeasePriority, LeaseRecord};
 
-use crate::input::arguments::job_name;
+use crate::output::context::job_name;
 
 /// Lease key: whether the pre-upgrade hook has run and the post-upgrade hook has not yet.
 const UPGRADE_PENDING: &str = "upgradePending";

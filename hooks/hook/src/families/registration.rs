@@ -7,22 +7,20 @@ use std::rc::Rc;
 use clap::{ArgMatches, Command, Subcommand};
 use k8s_openapi::api::core::v1::Pod;
 use midships_actions::checks::RESTARTS;
-use midships_actions::deleted_files;
-use midships_actions::stop_risk::StopRisk;
 use midships_client_kubernetes::JournalAndLeaseStore;
 use midships_engine::step::{Problem, Step};
 use midships_model::change::FieldChange;
 use midships_model::model::ChartValues;
 use midships_model::view::ReleaseValues;
-use midships_model::view::ReleaseValues;
 use midships_operations_guards::DeclaredStatefulSet;
 use midships_operations_members::MemberRequest;
 use midships_operations_redis::readiness::RESTORE_READINESS;
+use midships_risks::deleted_files;
+use midships_risks::stop_risk::StopRisk;
 use serde_json::Value;
 
 use super::counts::DataCount;
 use super::leftovers::RollbackLeftovers;
-use crate::backup::subject::BackupOrRestoreServers;
 use crate::engine::adapter::{Adapter, PhaseOperations};
 use crate::engine::execution::PhaseExecution;
 use crate::engine::log_saver::LogSaver;
@@ -38,6 +36,7 @@ use crate::kubernetes::connection::with_client;
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
+use crate::tasks::subject::BackupOrRestoreServers;
 
 /// One entry of the family registry.
 pub(crate) struct ProductFamily {

@@ -99,17 +99,6 @@ impl Phase {
     }
 }
 
-/// The output format of a query.
-#[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
-pub(crate) enum OutputFormat {
-    /// Human-readable tables, which fit 120 columns on a terminal
-    Text,
-    /// Tables with all columns and full addresses, as in a pipe
-    Wide,
-    /// One JSON document
-    Json,
-}
-
 /// Output format for a topology.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub(crate) enum TopologyFormat {
@@ -137,10 +126,3 @@ pub(crate) fn address(text: &str) -> Result<String, String> {
 
 /// The environment variable that tells a Job that its log is shown on a terminal.
 pub(crate) const ON_TERMINAL: &str = "MIDSHIPS_ON_TERMINAL";
-
-/// The name of the Job that this process runs in, if any.
-pub(crate) fn job_name() -> Option<String> {
-    std::env::var("MIDSHIPS_JOB")
-        .ok()
-        .filter(|name| !name.is_empty())
-}

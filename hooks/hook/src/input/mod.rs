@@ -9,3 +9,4 @@ pub(crate) mod late_secrets;
 pub(crate) mod namespace;
 pub(crate) mod secrets;
 pub(crate) mod signals;
+pub(crate) mod times;

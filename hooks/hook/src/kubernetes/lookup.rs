@@ -13,7 +13,6 @@ use midships_engine::world::{LeaseRecord, StoreFault, StoredJournal};
 use midships_questions_releases::access::ReleaseConnectionInfo;
 use midships_questions_releases::details::TRANSFER;
 use midships_questions_releases::{Api, ReleaseRef, UserFacingError, families};
-use serde::de::DeserializeOwned;
 
 use super::connection::run_command;
 use crate::output::exit::Exit;

@@ -5,11 +5,11 @@ use midships_actions::write::Preview;
 use midships_client_kubernetes::{ReleaseRef, UserFacingError};
 use serde_json::json;
 
-use crate::input::arguments::OutputFormat;
 use crate::input::confirmation;
 use crate::kubernetes::job_log;
 use crate::kubernetes::lookup::UserKubernetesClient;
 use crate::output::clock::Clock;
+use crate::output::context::OutputFormat;
 use crate::output::exit::Exit;
 use crate::output::log;
 

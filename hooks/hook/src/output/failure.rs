@@ -7,7 +7,7 @@ use midships_engine::step::Problem;
 use super::clock::Clock;
 use super::exit::Exit;
 use super::log;
-use crate::input::arguments::job_name;
+use crate::output::context::job_name;
 
 /// An unsuccessful end of `run` or `plan`.
 #[derive(Debug)]

@@ -1,6 +1,7 @@
 //! Log lines, query responses, failure summaries and exit codes.
 
 pub(crate) mod clock;
+pub(crate) mod context;
 pub(crate) mod durable;
 pub(crate) mod exit;
 pub(crate) mod failure;

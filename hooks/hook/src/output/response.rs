@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::exit::Exit;
 use super::log;
-use crate::input::arguments::OutputFormat;
+use crate::output::context::OutputFormat;
 
 /// Reports a command-line option whose files are invalid, and returns the exit code of a usage
 /// error.
@@ -71,10 +71,7 @@ mod tests {
 
     #[test]
     fn a_question_that_is_not_wholly_answered_fails() {
-        let problem = Problem {
-            object: "a:1".to_owned(),
-            why: "did not answer".to_owned(),
-        };
+        let problem = Problem::new("a:1", "did not answer");
         for output in [OutputFormat::Text, OutputFormat::Json] {
             let whole = Answer {
                 problems: Vec::new(),

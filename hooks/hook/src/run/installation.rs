@@ -1,8 +1,7 @@
 //! The state of a release when a run starts, and the checks on it that all families share.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
@@ -11,7 +10,7 @@ use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use midships_actions::checks::{doomed_pod, doomed_volume};
 use midships_client_kubernetes::degradation::RECONCILED;
 use midships_client_kubernetes::fields::has_condition;
-use midships_client_kubernetes::objects::{CLUSTER_LABEL, RESTART_ANNOTATION};
+use midships_client_kubernetes::objects::RESTART_ANNOTATION;
 use midships_engine::journal::hash;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::remedy::{DeploymentTool, RemedyContext};
@@ -109,10 +108,7 @@ impl InstalledRelease {
         }
         rollout.is_rollback = revision.is_some() && revision < applied_revision;
         let DesiredRelease {
-            release,
-            namespace,
-            full_name,
-            ..
+            release, namespace, ..
         } = &rollout.desired;
         let live = assume_relabeled(&rollout, read_settled(env, &rollout)?);
         // Only the live objects show that Flux manages the release.
@@ -441,7 +437,7 @@ impl InstalledRelease {
 
 #[cfg(test)]
 mod tests {
-    use midships_operations_guards::rendering::RenderTimeInput;
+    use midships_model::input::RenderTimeInput;
 
     use super::*;
 

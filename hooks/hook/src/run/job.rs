@@ -145,7 +145,7 @@ impl<'a, E: Environment> JobRun<'a, E> {
     /// pre-upgrade hook would prevent that correction.
     fn awaits_secret(&self, it: &InstalledRelease) -> bool {
         let rendering = &self.file.rendering;
-        if !rendering.creates_secrets || rendering.is_stopped() || !it.keeps_secrets() {
+        if !rendering.creates_secrets || self.file.desired.is_stopped() || !it.keeps_secrets() {
             return false;
         }
         self.env.await_network(&self.release.addresses());

@@ -18,7 +18,6 @@ pub mod checks;
 pub mod objects;
 mod operation;
 mod plans;
-pub mod rendering;
 mod resources;
 mod rollout;
 mod snapshot;

@@ -215,7 +215,7 @@ pub fn new_templates<'a>(
     let (Some(applied), mut found) = (&rollout.applied, Vec::new()) else {
         return Ok(Vec::new());
     };
-    for set in live.sets.iter() {
+    for set in &live.sets {
         let shapes = rollout.workload(set).and_then(|workload| {
             Some((
                 workload,

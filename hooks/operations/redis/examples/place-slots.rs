@@ -133,7 +133,9 @@ async fn place(shards: Vec<Shard>, leaving: usize) -> Result<(), Failure> {
                                 answer => drop(answer?),
                             }
                         }
-                        Command::Restart(_)
+                        Command::Order { .. }
+                        | Command::Record { .. }
+                        | Command::Restart(_)
                         | Command::GrowClaim(_)
                         | Command::MakeRoom(_)
                         | Command::Change(_) => {

@@ -16,9 +16,8 @@ mod site;
 pub(crate) mod step;
 
 use midships_client_redis::InfoFields;
-use midships_engine::step::{Limits, Operation, OperationIdentity, Phase, PlanningOutcome};
+use midships_engine::step::{Operation, OperationIdentity, Phase, PlanningOutcome};
 use midships_model::redis::replication::Role;
-use midships_model::redis_cluster::replication::ClusterReplication;
 
 use self::plans::{SiteOperation, SiteOperationKind};
 use self::site::ClusterSite;

@@ -289,7 +289,7 @@ impl DesiredRelease {
             wanted.discards_lost_slots,
         );
         let asked = json!((
-            self.kind,
+            &self.kind,
             &self.shards,
             templates,
             &self.settings,

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use midships_client_redis::{NodeId, Slot, Slots};
 use midships_engine::step::{
-    Limits, Operation, OperationIdentity, Phase, PlanningOutcome, Problem, RequestFailure,
+    Operation, OperationIdentity, Phase, PlanningOutcome, Problem, RequestFailure,
 };
 
 use crate::departure::{self, ScaleInServers};

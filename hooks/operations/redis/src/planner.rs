@@ -1,7 +1,7 @@
 //! Builds an `Operation` from an `observe` and a `plan` function, so that simple operations need
 //! not each implement the phase, fingerprint and limits.
 
-use midships_engine::step::{Limits, Operation, OperationIdentity, PlanningOutcome};
+use midships_engine::step::{Operation, OperationIdentity, PlanningOutcome};
 
 use crate::desired::DesiredRelease;
 use crate::query::Observation;
@@ -41,17 +41,12 @@ impl Operation for PlannerOperation {
     type Step = RedisStep;
 
     fn identity(&self) -> OperationIdentity {
-        OperationIdentity {
-            name: self.0.name,
-            phase: self.1.run.phase().as_str(),
-            fingerprint: self.1.desired.digest.clone(),
-            limits: {
-                if self.0.waits_for_servers {
-                    return patient_limits(&self.1.desired);
-                }
-                Limits::default()
-            },
+        let Self(planner, PlanInput { desired, run, .. }) = self;
+        let identity = OperationIdentity::new(planner.name, run.phase(), &desired.digest);
+        if planner.waits_for_servers {
+            return identity.within(patient_limits(desired));
         }
+        identity
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {

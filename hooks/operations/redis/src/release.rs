@@ -120,7 +120,7 @@ pub fn operations(desired: &DesiredRelease, phase: Phase) -> Vec<BoxedOperation>
 
 /// The repairs of a scheduled run. None loses data, scales or restarts a healthy pod, and all plan nothing on a healthy release.
 #[must_use]
-pub(crate) fn repairs(desired: &DesiredRelease) -> Vec<BoxedOperation> {
+pub fn repairs(desired: &DesiredRelease) -> Vec<BoxedOperation> {
     let (own, run) = (|| desired.clone(), OperationTrigger::Scheduled);
     [
         when(

@@ -3,9 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_engine::step::{
-    Limits, Operation, OperationIdentity, PlanningOutcome, Problem, Responses,
-};
+use midships_engine::step::{Operation, OperationIdentity, PlanningOutcome, Problem, Responses};
 
 use crate::desired::{Broker, DesiredRelease, Phase, without_one_master};
 use crate::steps::RocketmqStep;
@@ -72,17 +70,10 @@ impl<O: Operation<Step = RocketmqStep>> Operation for ElectedMastersOperation<O>
     type Step = RocketmqStep;
 
     fn identity(&self) -> OperationIdentity {
-        OperationIdentity {
-            limits: {
-                let usual = self.unseen.limits();
-                Limits {
-                    // One extra round finds the brokers, and another their roles.
-                    rounds: usual.rounds + 2,
-                    ..usual
-                }
-            },
-            ..self.unseen.identity()
-        }
+        let mut identity = self.unseen.identity();
+        // One extra round finds the brokers, and another their roles.
+        identity.limits.rounds += 2;
+        identity
     }
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {

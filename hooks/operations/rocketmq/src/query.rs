@@ -62,7 +62,9 @@ impl Query {
         match self {
             Self::Kubernetes(query) => format!("Kubernetes API ({query:?})"),
             Self::Inventory(cluster) => format!("Kubernetes API (objects of {cluster})"),
-            Self::Accounts(address) | Self::Rocketmq { address, .. } => address.clone(),
+            Self::Accounts(address)
+            | Self::QueueEnd { address, .. }
+            | Self::Rocketmq { address, .. } => address.clone(),
         }
     }
 }

@@ -230,14 +230,6 @@ impl<'a> ObservationReader<'a> {
         }
     }
 
-    /// The response to a query for one offset.
-    pub(crate) fn offset(self, query: &Query) -> Result<Option<u64>, RequestFailure> {
-        match self.answer(query)? {
-            Answer::Rocketmq(answer) if let Reply::Offset(offset) = answer.reply => Ok(offset),
-            _ => Err(another_kind(query)),
-        }
-    }
-
     /// The pods of a cluster.
     ///
     /// # Errors

@@ -1,9 +1,8 @@
 //! Kubernetes API access for release queries. Every request uses the caller's RBAC permissions.
 
-use http::Request;
 pub use midships_client_kubernetes::ReleaseRef;
+pub(crate) use midships_client_kubernetes::caller::resources;
 pub use midships_client_kubernetes::caller::{Api, Result, UserFacingError};
-pub(crate) use midships_client_kubernetes::caller::{Api, resources};
 pub use midships_client_kubernetes::fields::labelled;
 
 /// Returns the API path of a resource kind, in one namespace or across all namespaces.

@@ -7,8 +7,6 @@ use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
-use kube::api::ListParams;
-use midships_client_kubernetes::ResourceApi;
 pub use midships_client_kubernetes::fields::component_of;
 pub(crate) use midships_client_kubernetes::fields::has_condition;
 use midships_client_kubernetes::fields::main_container;
@@ -18,11 +16,10 @@ use midships_client_kubernetes::place::{WITHOUT_OPERATIONS, input_of};
 use midships_model::desired::DesiredRelease;
 use midships_model::{charts, input};
 use schemars::JsonSchema;
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::api::{Api, ReleaseRef, Result, UserFacingError, path};
+use crate::api::{Api, ReleaseRef, Result};
 use crate::operations::{self, Operations};
 use crate::partial::{UnreadablePart, value_or_record};
 

@@ -12,8 +12,6 @@ use midships_client_kubernetes::place::input_of;
 use midships_client_tls::Validity;
 use midships_model::desired::DesiredRelease;
 use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY};
-use midships_model::input::HookInput;
-use midships_model::view::EnumFieldValue;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use schemars::JsonSchema;

@@ -312,7 +312,8 @@ fn read_valid_values(
     let text = read_text(path)?;
     let file = CheckedFile {
         name: String::new(),
-        bytes: text.clone().into_bytes(),
+        text: text.clone(),
+        invalid: None,
         findings: Vec::new(),
     };
     let findings = validate_files(&[file], subchart, |text| target.validate(text, None))?;

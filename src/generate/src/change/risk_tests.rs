@@ -124,7 +124,7 @@ fn forms_mention_downtime_for_every_field_that_restarts_servers() {
 fn an_advisory_warns_an_existing_release_and_refuses_a_new_violation() {
     for model in models() {
         let chart = model.chart;
-        let examples = model.advisories.into_iter().flat_map(|rule| rule.examples);
+        let examples = model.advisories.iter().flat_map(|rule| rule.examples);
         for example in examples.filter(|example| !example.paths.is_empty()) {
             let values = example.values;
             assert_eq!(validate(chart, values, None).unwrap(), []);

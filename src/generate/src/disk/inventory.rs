@@ -4,7 +4,6 @@
 //! Inventories are stored under `schemas/`, where Helm does not package them.
 
 use std::collections::BTreeMap;
-use std::fmt::Write;
 use std::path::{Component, Path};
 
 use serde::{Deserialize, Serialize};

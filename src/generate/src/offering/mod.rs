@@ -88,7 +88,7 @@ pub struct Icon {
 }
 
 /// A validated offering: a chart that exposes a subset of a built-in chart's fields.
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub struct Offering {
     entry: &'static ChartEntry,
     file: OfferingFile,

@@ -22,6 +22,7 @@ pub(super) use sources;
 pub(crate) type TemplateSource = (&'static str, &'static str);
 
 /// The registry entry of a built-in chart.
+#[derive(Debug)]
 pub(crate) struct ChartEntry {
     /// The chart's fields and validation rules.
     pub model: ChartModel,

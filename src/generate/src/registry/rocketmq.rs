@@ -107,6 +107,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "templates/transfer.yaml",
     ),
     read_by_the_hook: &[
+        "brokers.discardGroups",
         "brokers.allowRestart",
         "brokers.discardDeadLetters",
         "brokers.keptVolumes",

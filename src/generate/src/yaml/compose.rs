@@ -4,10 +4,9 @@
 use std::collections::BTreeMap;
 
 use midships_model::rules::{Finding, RelatedLocation, SourceSpan, Suggestion};
+use midships_yaml::document::{self, Document, DocumentReader, NodeId, TagKind};
+use midships_yaml::{ScalarStyle, ScanError, scalar};
 use serde_json::Value;
-use serde_yaml::granit_parser::{
-    Event, Parser, ScalarStyle, ScanError, Span, StructureStyle, options,
-};
 
 use super::document::{LineIndex, MappingEntry, Node, NodeContent, Scalar};
 

@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 
 use midships_model::rules::{Finding, SourceSpan, Suggestion};
-use serde_json::Value;
+use midships_yaml::scalar::quoted;
 
 use super::compose::compose;
 use super::document::{MappingEntry, Node, NodeContent};
-use super::quote;
 
 /// Several values files as one document. Mappings are merged; otherwise the last file wins.
 #[derive(Debug, Default)]
@@ -119,7 +118,12 @@ impl ValuesFiles {
             NodeContent::Scalar(scalar) if scalar.is_plain && is_word(&scalar.text) => {
                 self.text.push_str(&scalar.text);
             }
-            NodeContent::Scalar(scalar) => self.text.push_str(&quote::json(&scalar.value)),
+            NodeContent::Scalar(scalar) => self.text.push_str(
+                &scalar
+                    .value
+                    .as_str()
+                    .map_or_else(|| scalar.value.to_string(), quoted),
+            ),
             NodeContent::List(items) => {
                 self.text.push('[');
                 for item in items {
@@ -147,7 +151,7 @@ impl ValuesFiles {
                 self.text.push('{');
                 for (key, (origin, values)) in fields {
                     self.origins.insert(self.text.len(), origin);
-                    self.text.push_str(&quote::json(&Value::from(key)));
+                    self.text.push_str(&quoted(key));
                     self.text.push_str(": ");
                     self.write(&values);
                     self.text.push_str(",\n ");

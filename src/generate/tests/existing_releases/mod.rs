@@ -11,7 +11,7 @@ fn notes_warn_about_advisories_in_the_words_of_the_model() {
     let root = checkout_with_notes();
     for model in models() {
         let description = model.description().unwrap();
-        for example in model.advisories().iter().flat_map(|rule| rule.examples) {
+        for example in model.advisories.iter().flat_map(|rule| rule.examples) {
             let findings =
                 model.advise(&merged(model.chart, example.values).unwrap(), &description);
             let expected: Vec<_> = findings.iter().map(ToString::to_string).collect();

@@ -6,7 +6,6 @@ use std::path::Path;
 use midships_generate::{
     ChartModel, HelmRelease, merged, models, validate, without_effect, write_files,
 };
-use midships_model::manifest;
 use serde_json::{Value, json};
 
 use super::{
@@ -68,9 +67,7 @@ pub(crate) fn render(chart: &str, program: &str, root: &Path, values: &str) -> V
         "{chart}: {values}"
     );
     let objects = parse(&made(chart, program, root, values, &[]));
-    let expected = manifest::strip(&merged(chart, values).unwrap());
-    let restored = manifest::restore(expected.clone(), &stored(&objects, "manifest.json"));
-    assert_eq!(restored["server"], merged(chart, values).unwrap()["server"]);
+    let expected = merged(chart, values).unwrap();
     assert_eq!(
         stored(&objects, "desired.json")["values"],
         expected,
@@ -302,7 +299,7 @@ fn shared_fields_reach_every_pod_of_every_chart() {
             "{chart}"
         );
         assert_eq!(
-            stored(&objects, "manifest.json")["values"]["fullnameOverride"],
+            stored(&objects, "desired.json")["values"]["fullnameOverride"],
             "custom"
         );
     }

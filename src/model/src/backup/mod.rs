@@ -1,6 +1,6 @@
 //! The `backup` and `restore` sections, which are the same for Redis, RabbitMQ and RocketMQ.
 
-pub(crate) mod continuous;
+pub mod continuous;
 pub mod location;
 pub(crate) mod rules;
 

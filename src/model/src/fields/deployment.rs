@@ -13,7 +13,8 @@ use super::{
 
 /// Scheduling settings and additions for the pods of a Deployment.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
+#[schemars(deny_unknown_fields)]
 pub struct DeploymentPod {
     /// Additional pod labels.
     #[schemars(title = "Pod labels", schema_with = "labels_schema")]

@@ -29,6 +29,7 @@ pub enum HookLogOutputPolicy {
 /// Settings of the hook Jobs, which run operations before and after an upgrade.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[schemars(transform = secured_online)]
 pub struct HookJobSettings {
     /// Container image of the hook Jobs.
     #[schemars(title = "Image", extend("x-title-zh" = "镜像", "x-help-zh" = "Hook Job 的容器镜像。"))]
@@ -66,4 +67,13 @@ pub struct HookJobSettings {
     /// The security contexts.
     #[serde(flatten)]
     pub security: SecurityContexts,
+}
+
+/// The security contexts apply only to Jobs, so a change restarts nothing.
+fn secured_online(schema: &mut schemars::Schema) {
+    for name in ["securityContext", "containerSecurityContext"] {
+        if let Some(field) = schema.pointer_mut(&format!("/properties/{name}/x-mutability")) {
+            *field = "online".into();
+        }
+    }
 }

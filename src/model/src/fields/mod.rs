@@ -448,7 +448,8 @@ pub struct NamedVolumeOrMount {
 
 /// Scheduling settings and additions for a component's pods.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
+#[schemars(deny_unknown_fields)]
 pub struct PodSettings {
     /// Additional pod labels.
     #[schemars(title = "Pod labels", schema_with = "labels_schema")]

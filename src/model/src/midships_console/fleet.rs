@@ -63,39 +63,39 @@ impl Default for FleetSettings {
 pub struct RemoteCluster {
     /// Name of the cluster. Printed commands use it as the kubeconfig context.
     #[schemars(regex(pattern = CLUSTER_NAME_PATTERN), length(max = 100))]
-    #[schemars(title = "Name", extend("x-title-zh" = "名称", "x-help-zh" = "集群的名称。页面给出的命令将其用作 kubeconfig 上下文。", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[schemars(title = "Name", extend("x-title-zh" = "名称", "x-help-zh" = "集群的名称。页面给出的命令将其用作 kubeconfig 上下文。"))]
     pub name: String,
     /// Its region or data center.
     #[serde(default)]
     #[schemars(length(max = 63))]
-    #[schemars(title = "Site", extend("x-title-zh" = "站点", "x-help-zh" = "集群所在的地域或数据中心。", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[schemars(title = "Site", extend("x-title-zh" = "站点", "x-help-zh" = "集群所在的地域或数据中心。"))]
     pub site: String,
     /// URL of its API server, with an optional path such as that of Karmada's cluster proxy.
     #[schemars(regex(pattern = API_SERVER_PATTERN), length(max = 500))]
-    #[schemars(title = "API server", extend("x-title-zh" = "API 服务器", "x-help-zh" = "API 服务器的 URL，可带路径，例如 Karmada 集群代理的路径。", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[schemars(title = "API server", extend("x-title-zh" = "API 服务器", "x-help-zh" = "API 服务器的 URL，可带路径，例如 Karmada 集群代理的路径。"))]
     pub api_server: String,
     /// CA certificate of the API server: PEM, or `certificate-authority-data` from a kubeconfig. Leave empty to trust public CAs.
     #[serde(default)]
     #[schemars(regex(pattern = CA_PATTERN), length(max = 8192))]
-    #[schemars(title = "CA certificate", extend("x-title-zh" = "CA 证书", "x-help-zh" = "API 服务器的 CA 证书：PEM 格式，或 kubeconfig 中的 certificate-authority-data。留空则信任公共 CA。", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[schemars(title = "CA certificate", extend("x-title-zh" = "CA 证书", "x-help-zh" = "API 服务器的 CA 证书：PEM 格式，或 kubeconfig 中的 certificate-authority-data。留空则信任公共 CA。"))]
     pub ca_certificate: String,
     /// Send this cluster the token that users give for the console's own cluster. Its administrators could then use that token there.
     #[serde(default)]
-    #[schemars(title = "Share the sign-in", extend("x-title-zh" = "共用登录", "x-help-zh" = "将用户为控制台所在集群提供的令牌发送给此集群。此集群的管理员因而可以在控制台所在集群使用该令牌。", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[schemars(title = "Share the sign-in", extend("x-title-zh" = "共用登录", "x-help-zh" = "将用户为控制台所在集群提供的令牌发送给此集群。此集群的管理员因而可以在控制台所在集群使用该令牌。"))]
     pub share_sign_in: bool,
     /// Base URL of the Prometheus API with the metrics of this cluster only. Leave empty to hide its alerts and metrics.
     #[serde(default)]
     #[schemars(regex(pattern = BASE_URL_PATTERN), length(max = 500))]
-    #[schemars(title = "Prometheus URL", extend("x-title-zh" = "Prometheus 地址", "x-help-zh" = "仅包含此集群指标的 Prometheus API 的基础 URL。留空则不显示其告警和指标。", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[schemars(title = "Prometheus URL", extend("x-title-zh" = "Prometheus 地址", "x-help-zh" = "仅包含此集群指标的 Prometheus API 的基础 URL。留空则不显示其告警和指标。"))]
     pub prometheus_url: String,
     /// Secret with a bearer token for that Prometheus in the key `token`.
     #[serde(default)]
     #[schemars(regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
-    #[schemars(title = "Prometheus token Secret", extend("x-title-zh" = "Prometheus 令牌 Secret", "x-help-zh" = "在键 token 中保存该 Prometheus Bearer 令牌的 Secret。", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[schemars(title = "Prometheus token Secret", extend("x-title-zh" = "Prometheus 令牌 Secret", "x-help-zh" = "在键 token 中保存该 Prometheus Bearer 令牌的 Secret。"))]
     pub prometheus_token_secret_name: String,
     /// Secret with the CA certificate of that Prometheus in the key `ca.crt`.
     #[serde(default)]
     #[schemars(regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
-    #[schemars(title = "Prometheus CA Secret", extend("x-title-zh" = "Prometheus CA Secret", "x-help-zh" = "在键 ca.crt 中保存该 Prometheus CA 证书的 Secret。", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[schemars(title = "Prometheus CA Secret", extend("x-title-zh" = "Prometheus CA Secret", "x-help-zh" = "在键 ca.crt 中保存该 Prometheus CA 证书的 Secret。"))]
     pub prometheus_ca_secret_name: String,
 }

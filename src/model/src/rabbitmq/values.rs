@@ -42,7 +42,8 @@ pub const STOP_SECONDS: u32 = 180;
 
 /// Values of the `rabbitmq` chart.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
+#[schemars(deny_unknown_fields)]
 #[schemars(transform = reworded, transform = restarts::rabbitmq)]
 pub struct Values {
     /// RabbitMQ release series. Downgrades are refused, and 4.3 can be reached only from 4.2.

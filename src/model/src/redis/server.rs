@@ -54,7 +54,8 @@ pub struct ServerImage {
 
 /// Scheduling settings and additions for the pod of a standalone server.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
+#[schemars(deny_unknown_fields)]
 pub struct ServerPod {
     /// Additional pod labels.
     #[schemars(title = "Pod labels", schema_with = "labels_schema")]

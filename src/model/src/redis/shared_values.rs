@@ -20,7 +20,8 @@ macro_rules! redis_values {
         impl ServerValues { $($method:item)* }
     ) => {
         #[derive(Clone, Debug, serde::Deserialize, Eq, schemars::JsonSchema, PartialEq, serde::Serialize)]
-        #[serde(deny_unknown_fields, rename_all = "camelCase")]
+        #[serde(rename_all = "camelCase")]
+        #[schemars(deny_unknown_fields)]
         $(#[$meta])*
         pub struct Values {
             /// Redis or Valkey version. Changing to a version that cannot read the current RDB and AOF format is refused.

@@ -45,16 +45,16 @@ pub struct ClusterReplication {
     /// Promote without checking the old primary. This confirms that no client can write to it, and that its unreplicated writes may be
     /// lost.
     #[schemars(title = "Force promotion")]
-    #[schemars(extend("x-visible-if" = ".role in [Primary, Standby]", "x-title-zh" = "强制提升", "x-help-zh" = "不检查原主站点直接提升。即确认已没有客户端能向其写入，且其尚未复制的写入可以丢失。", "x-mutability" = "online", "x-since" = "0.4.0"))]
+    #[schemars(extend("x-visible-if" = ".role in [Primary, Standby]", "x-title-zh" = "强制提升", "x-help-zh" = "不检查原主站点直接提升。即确认已没有客户端能向其写入，且其尚未复制的写入可以丢失。", "x-mutability" = "online", "x-since" = "0.4.0", "x-level" = "expert"))]
     pub force_promotion: bool,
     /// Stop a forced promotion at this time, such as `2026-01-31T14:02:30Z`. Later writes are left out. Empty applies the whole recording.
     #[schemars(title = "Promotion time", regex(pattern = TIME_PATTERN))]
-    #[schemars(extend("x-visible-if" = ".role in [Primary, Standby]", "x-title-zh" = "提升时间点", "x-help-zh" = "强制提升时数据停在该时刻，如 2026-01-31T14:02:30Z，之后的写入被舍弃。留空则应用全部记录。", "x-mutability" = "online", "x-since" = "0.4.0"))]
+    #[schemars(extend("x-visible-if" = ".role in [Primary, Standby]", "x-title-zh" = "提升时间点", "x-help-zh" = "强制提升时数据停在该时刻，如 2026-01-31T14:02:30Z，之后的写入被舍弃。留空则应用全部记录。", "x-mutability" = "online", "x-since" = "0.4.0", "x-level" = "expert"))]
     pub promote_at: String,
     /// Let a standby replace data that its primary does not have, as when the old primary rejoins after a forced promotion.
     /// It confirms one sync.
     #[schemars(title = "Discard local data")]
-    #[schemars(extend("x-visible-if" = ".role in [Primary, Standby]", "x-title-zh" = "丢弃本地数据", "x-help-zh" = "允许备站点覆盖主站点上没有的数据，例如强制提升后原主站点重新加入时。仅确认一次同步。", "x-mutability" = "online", "x-since" = "0.4.0"))]
+    #[schemars(extend("x-visible-if" = ".role in [Primary, Standby]", "x-title-zh" = "丢弃本地数据", "x-help-zh" = "允许备站点覆盖主站点上没有的数据，例如强制提升后原主站点重新加入时。仅确认一次同步。", "x-mutability" = "online", "x-since" = "0.4.0", "x-level" = "expert"))]
     pub discard_local_data: bool,
 }
 

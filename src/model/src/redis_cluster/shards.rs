@@ -15,6 +15,7 @@ pub const MOST_REPLICAS: u32 = 4;
 /// The shards of the cluster. Each has a share of the hash slots, one master and its replicas.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[allow(clippy::struct_excessive_bools, reason = "they are independent fields")]
 pub struct Shards {
     /// Number of shards, each with one master. Scale-in migrates slots off the highest-numbered shards, then removes them.
     #[schemars(title = "Shards", range(min = FEWEST_SHARDS, max = MOST_SHARDS))]

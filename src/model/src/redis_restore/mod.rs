@@ -76,6 +76,7 @@ pub struct Tls {
 /// Values of the `redis-restore` chart.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[schemars(transform = crate::fields::restarts::nothing)]
 pub struct Values {
     /// Full name of a `redis`, `redis-sentinel` or `redis-cluster` release in this namespace, such as `orders-redis-cluster`.
     #[schemars(title = "Target", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 63))]

@@ -19,7 +19,8 @@ pub const MOST_SENTINELS: u32 = 9;
 
 /// Scheduling settings and additions for the pods of Sentinels and HAProxy.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
+#[schemars(deny_unknown_fields)]
 pub struct SentinelPod {
     /// Additional pod labels.
     #[schemars(title = "Pod labels", schema_with = "labels_schema")]

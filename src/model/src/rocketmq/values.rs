@@ -46,7 +46,8 @@ pub struct Metrics {
 
 /// Values of the `rocketmq` chart.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
+#[schemars(deny_unknown_fields)]
 #[schemars(transform = restarts::rocketmq)]
 pub struct Values {
     /// Registry prepended to each image repository. Leave empty for Docker Hub.

@@ -224,6 +224,7 @@ pub struct Tls {
 /// Values of the `rocketmq-topic-transfer` chart.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[schemars(transform = crate::fields::restarts::nothing)]
 pub struct Values {
     /// Run the transfer, or roll back an unfinished one.
     #[schemars(title = "Action")]

@@ -26,8 +26,8 @@ use midships_engine::task::TaskHandle;
 
 use super::fill::{self, BrokerGroupDestination, StoreWriter};
 use super::site::PlaintextBrokers;
-use crate::backup::storage;
 use crate::families::rocketmq::store::volume::{self, StoreLocation};
+use crate::tasks::storage;
 
 /// Starts the broker of the Job's image, with the chart's script.
 const START: &str = r#". /scripts/java.sh; become org.apache.rocketmq.broker.BrokerStartup "$@""#;

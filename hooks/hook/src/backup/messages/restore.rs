@@ -24,16 +24,17 @@ use serde::{Deserialize, Serialize};
 
 use super::fill::{self, BrokerGroupDestination, StoreWriter};
 use crate::backup::arguments::{OverwriteMode, RestoreArguments};
-use crate::backup::job::{ReleaseHandle, ReleaseSettings, mismatch, note};
-use crate::backup::{storage, times};
 use crate::families::rocketmq::backup;
 use crate::families::rocketmq::store::files::BrokerFiles;
 use crate::families::rocketmq::store::volume::StoreLocation;
 use crate::families::rocketmq::wanted::ClusterValues;
-use crate::input::arguments::job_name;
+use crate::input::times;
 use crate::kubernetes::admission;
 use crate::kubernetes::connection::Runtime;
+use crate::output::context::job_name;
 use crate::output::failure::Failure;
+use crate::tasks::job::{ReleaseHandle, ReleaseSettings, mismatch, note};
+use crate::tasks::storage;
 
 const TASK: TaskOptions = TaskOptions {
     name: "restore_messages",

@@ -10,11 +10,11 @@ use midships_backup_brokers::messages::{BrokerDiscovery, BrokerEndpoints};
 use midships_client_rocketmq::{Client, Timeouts};
 use midships_engine::step::Problem;
 
-use crate::backup::job::{ReleaseSettings, mismatch};
 use crate::families::rocketmq::backup;
 use crate::families::rocketmq::wanted::ClusterValues;
 use crate::input::arguments::SecretMounts;
 use crate::output::log;
+use crate::tasks::job::{ReleaseSettings, mismatch};
 
 const REFRESH: Duration = Duration::from_secs(3);
 

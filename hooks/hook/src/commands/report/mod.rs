@@ -11,7 +11,7 @@ use clap::Args;
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::version::Info;
 use midships_questions_releases::logs::secrets;
-use midships_questions_releases::{Api, ReleaseRef, UserFacingError};
+use midships_questions_releases::{ReleaseRef, UserFacingError};
 use serde_json::json;
 
 use self::archive::Archive;
@@ -84,7 +84,8 @@ async fn write(
     }
     let request = http::Request::get("/version").body(Vec::new());
     let version = api
-        .ask::<Info>("version", request.map_err(io::Error::other)?)
+        .client
+        .request::<Info>("version", request.map_err(io::Error::other)?)
         .await;
     let about = json!({
         "namespace": place.namespace,

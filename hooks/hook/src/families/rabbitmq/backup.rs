@@ -9,8 +9,8 @@ use midships_model::rabbitmq::{self, MANAGEMENT_PORT};
 use midships_operations_rabbitmq::DesiredRelease;
 
 use super::credentials::{self, HOOK_PASSWORD};
-use crate::backup::subject::BackupOrRestoreServers;
 use crate::input::arguments::SecretMounts;
+use crate::tasks::subject::BackupOrRestoreServers;
 
 /// The request timeout. It is long because one request imports many definitions, and each quorum
 /// queue among them holds an election.

@@ -17,13 +17,14 @@ use serde_json::json;
 
 use super::backup;
 use super::migration::CLEANUP_TIMEOUT;
-use crate::backup::job::{ReleaseSettings, mismatch};
-use crate::input::arguments::{JobInput, OutputFormat, Phase, SecretMounts};
+use crate::input::arguments::{JobInput, Phase, SecretMounts};
 use crate::kubernetes::write::{ApprovalFlags, ConfirmedWrite, WriteResult};
 use crate::kubernetes::{admission, lookup};
+use crate::output::context::OutputFormat;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log::{format_problem, note};
+use crate::tasks::job::{ReleaseSettings, mismatch};
 
 /// The redrive yields the lease to an upgrade, because it may be waiting for that upgrade.
 const TASK: TaskOptions = TaskOptions {

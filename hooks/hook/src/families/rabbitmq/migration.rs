@@ -8,13 +8,13 @@ use midships_model::rabbitmq::migration::Migration;
 use midships_model::rabbitmq::{Desired, Values};
 
 use super::backup::{self, TIMEOUT};
-use crate::backup::job::ReleaseSettings;
 use crate::input::arguments::{JobInput, Phase, SecretMounts};
 use crate::kubernetes::admission;
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log::{format_problem, note};
+use crate::tasks::job::ReleaseSettings;
 
 /// The name suffix of the Job and of its report.
 const SUFFIX: &str = "migrate";

@@ -42,10 +42,10 @@ pub(crate) const FAMILY: ProductFamily = ProductFamily {
             Ok(Box::new(RabbitmqRelease {
                 file: file.typed()?,
                 allows_type_change: file
-                    .rendering
-                    .values
-                    .topology
-                    .allow_default_queue_type_change,
+                    .desired
+                    .view()
+                    .topology()
+                    .allow_default_queue_type_change(),
                 revision: file.revision,
                 creates_secrets: file.rendering.creates_secrets,
             }))

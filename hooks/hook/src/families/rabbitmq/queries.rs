@@ -9,9 +9,9 @@ use midships_questions_rabbitmq::queues::Filter;
 use midships_questions_rabbitmq::{Queues, Status, TargetNodes};
 use midships_questions_releases::families::rabbitmq::{TIMEOUT, connect};
 
-use crate::input::arguments::OutputFormat;
 use crate::kubernetes::connection::run_command;
 use crate::kubernetes::lookup;
+use crate::output::context::OutputFormat;
 use crate::output::exit::Exit;
 use crate::output::log;
 use crate::output::response::print;

@@ -219,12 +219,12 @@ mod tests {
             json!([{"name": "/"}, {"name": "new"}]),
             json!([]),
         )];
-        let mut applied = ManifestValues::default();
-        let removed = RemovedVhosts::of(&Values::default(), &changes, &applied);
+        let mut applied = json!({});
+        let removed = RemovedVhosts::of(&Values::default(), &changes, ReleaseValues::of(&applied));
         assert_eq!(removed.names, ["/"]);
-        applied.topology.allow_default_queue_type_change = true;
+        applied["topology"] = json!({"allowDefaultQueueTypeChange": true});
         assert_eq!(
-            RemovedVhosts::of(&Values::default(), &changes, &applied).names,
+            RemovedVhosts::of(&Values::default(), &changes, ReleaseValues::of(&applied)).names,
             ["/", "new"]
         );
         for (default, kind, is_refused) in [

@@ -19,7 +19,6 @@ use super::credentials::{self, Credentials};
 use super::members::RabbitmqMembers;
 use super::nodes::NodeClient;
 use super::{backup, counts, leftovers, messages, migration, queue_types, tls};
-use crate::backup::subject::BackupOrRestoreServers;
 use crate::engine::adapter::PhaseOperations;
 use crate::engine::members::ReplicaGroupClient;
 use crate::engine::session::ReleaseSession;
@@ -30,6 +29,7 @@ use crate::input::arguments::{Phase, SecretMounts};
 use crate::input::late_secrets;
 use crate::kubernetes::connection::block_on;
 use crate::output::failure::Failure;
+use crate::tasks::subject::BackupOrRestoreServers;
 
 pub(crate) struct RabbitmqRelease {
     pub file: rabbitmq::Desired,

@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use midships_questions_redis::Bytes;
 
-use crate::input::arguments::{OutputFormat, TopologyFormat, address};
+use crate::input::arguments::{TopologyFormat, address};
+use crate::output::context::OutputFormat;
 
 /// Redis and Valkey queries and single-key changes.
 #[derive(Debug, Subcommand)]

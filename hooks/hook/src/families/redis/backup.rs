@@ -9,8 +9,8 @@ use midships_model::redis::authentication::PASSWORD_KEY;
 use midships_operations_redis::DesiredRelease;
 
 use super::credentials;
-use crate::backup::subject::BackupOrRestoreServers;
 use crate::input::arguments::SecretMounts;
+use crate::tasks::subject::BackupOrRestoreServers;
 
 /// The servers at these addresses.
 pub(crate) fn servers(

@@ -6,7 +6,6 @@ use std::rc::Rc;
 
 use futures::future::join_all;
 use k8s_openapi::api::core::v1::Pod;
-use midships_actions::stop_risk::StopRisk;
 use midships_client_redis::{CallError, Client, Credentials};
 use midships_engine::runner::PlanningTime;
 use midships_engine::step::Problem;
@@ -16,15 +15,16 @@ use midships_model::redis::authentication::{
 use midships_model::redis::replication::Role;
 use midships_model::view::ReleaseValues;
 use midships_operations_guards::DeclaredStatefulSet;
+use midships_operations_redis::release;
 use midships_operations_redis::{
-    DesiredRelease, ExternalAccess, ProvidedPasswords, Server, cluster_standby, release,
+    DesiredRelease, ExternalAccess, ProvidedPasswords, Server, cluster_standby,
 };
+use midships_risks::stop_risk::StopRisk;
 use serde_json::Value;
 
 use super::adapter::RedisAdapter;
 use super::members::RedisMembers;
 use super::{backup, credentials, preflight, source, stopping, takeover, tls};
-use crate::backup::subject::BackupOrRestoreServers;
 use crate::engine::adapter::PhaseOperations;
 use crate::engine::members::ReplicaGroupClient;
 use crate::engine::session::ReleaseSession;
@@ -36,6 +36,7 @@ use crate::input::late_secrets;
 use crate::input::secrets::SecretReference;
 use crate::kubernetes::connection::block_on;
 use crate::output::failure::Failure;
+use crate::tasks::subject::BackupOrRestoreServers;
 
 /// The Redis setting through which the hook passes `election.sh` the ordinals of the servers
 /// without data, as a bit mask. The setting has no other effect outside a Redis Cluster.

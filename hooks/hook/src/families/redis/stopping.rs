@@ -4,11 +4,11 @@ use std::io::ErrorKind;
 use std::time::{Duration, Instant};
 
 use k8s_openapi::api::core::v1::Pod;
-use midships_actions::stop_risk::StopRisk;
 use midships_client_kubernetes::fields::{has_condition, main_container};
 use midships_client_redis::{CallError, Client, InfoFields};
 use midships_model::redis::{PORT, TLS_PORT};
 use midships_operations_redis::{DesiredRelease, Server};
+use midships_risks::stop_risk::StopRisk;
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 use tokio::time::timeout;

@@ -5,9 +5,10 @@ use jiff::Timestamp;
 use midships_actions::rocketmq::destination::ConsumerType;
 use midships_actions::rocketmq::reset::{ResetPosition, ResetTarget};
 
-use crate::backup::times;
-use crate::input::arguments::{OutputFormat, SecretMounts, address};
+use crate::input::arguments::{SecretMounts, address};
+use crate::input::times;
 use crate::kubernetes::write::ApprovalFlags;
+use crate::output::context::OutputFormat;
 
 /// The arguments of the `rocketmq` command.
 #[derive(Args, Debug)]

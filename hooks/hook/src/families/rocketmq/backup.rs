@@ -11,8 +11,8 @@ use midships_operations_rocketmq::{Broker, DesiredRelease};
 
 use super::wanted::ClusterValues;
 use super::{credentials, tls};
-use crate::backup::subject::BackupOrRestoreServers;
 use crate::input::arguments::SecretMounts;
+use crate::tasks::subject::BackupOrRestoreServers;
 
 /// The timeouts are longer than in a step, because these calls are not retried.
 const TIMEOUTS: Timeouts = Timeouts {

@@ -17,7 +17,6 @@ use midships_questions_rocketmq::search::{SearchCriteria, SearchResult};
 
 use super::arguments::{self, CommonOptions};
 use super::backup;
-use crate::backup::job::{ReleaseSettings, mismatch};
 use crate::input::arguments::JobInput;
 use crate::kubernetes::job_log::{cluster_flags, quoted};
 use crate::kubernetes::lookup::UserKubernetesClient;
@@ -27,6 +26,7 @@ use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log::{self, note};
 use crate::output::response::print;
+use crate::tasks::job::{ReleaseSettings, mismatch};
 
 /// The release, unless the name servers are given by address.
 pub(crate) type TargetRelease<'a> = Option<(&'a UserKubernetesClient, &'a ReleaseRef)>;

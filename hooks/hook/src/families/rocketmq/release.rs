@@ -10,7 +10,6 @@ use midships_model::change::FieldChange;
 use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
 use midships_model::rocketmq::conversion;
 use midships_model::view::ReleaseValues;
-use midships_model::view::ReleaseValues;
 use midships_operations_guards::DeclaredStatefulSet;
 use midships_operations_members::MemberRequest;
 use midships_operations_rocketmq::copies::CopyTask;
@@ -29,7 +28,6 @@ use super::restore::{RestorePlanner, SessionWithStoreRepairs, StoreOperations};
 use super::users::DeclaredUsers;
 use super::wanted::DesiredRelease;
 use super::{backup, counts, credentials, leftovers, preflight, renewal, tls};
-use crate::backup::subject::BackupOrRestoreServers;
 use crate::engine::adapter::PhaseOperations;
 use crate::engine::execution::PhaseExecution;
 use crate::engine::members::ReplicaGroupClient;
@@ -37,10 +35,12 @@ use crate::engine::session::ReleaseSession;
 use crate::families::counts::DataCount;
 use crate::families::leftovers::RollbackLeftovers;
 use crate::families::registration::{Release, RunContext};
-use crate::input::arguments::{Phase, SecretMounts, job_name};
+use crate::input::arguments::{Phase, SecretMounts};
 use crate::input::secrets::SecretReference;
 use crate::kubernetes::connection::{block_on, with_client};
+use crate::output::context::job_name;
 use crate::output::failure::Failure;
+use crate::tasks::subject::BackupOrRestoreServers;
 
 /// The user's access control Secret, if the values name one.
 pub(crate) fn secret(values: &Value) -> Option<SecretReference> {

@@ -6,7 +6,6 @@ use std::rc::Rc;
 
 use futures::future::LocalBoxFuture;
 use k8s_openapi::api::core::v1::Pod;
-use midships_actions::stop_risk::StopRisk;
 use midships_engine::step::{Problem, RequestFailure};
 use midships_engine::world::CommandFault;
 use midships_model::change::FieldChange;
@@ -16,6 +15,7 @@ use midships_operations_members::{Command, GroupKind, ReplicationGroup, ServerIn
 use midships_operations_rocketmq::Phase as Hook;
 use midships_operations_rocketmq::copies::{CopyOperation, CopyTask};
 use midships_operations_rocketmq::restore_masters::RestoreMasters;
+use midships_risks::stop_risk::StopRisk;
 use serde_json::Value;
 
 use super::copies::{BROKERS, ReplicaRepairSimulator};

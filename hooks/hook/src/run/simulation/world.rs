@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use midships_actions::ACTION_JOURNAL;
+use midships_engine::journal::ACTION_JOURNAL;
 use midships_engine::report::{Outcome, ProgressMessage};
 use midships_engine::runner;
 use midships_engine::step::{Moment, Operation, Problem, RequestFailure, Step};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use midships_actions::ACTION_JOURNAL;
+use midships_engine::journal::ACTION_JOURNAL;
 use midships_engine::journal::Journal;
 use midships_engine::step::PlanningOutcome;
 use midships_operations_members::{

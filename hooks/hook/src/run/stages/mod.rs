@@ -146,7 +146,7 @@ fn perform(
         Stage::RevokePasswordJob => hook_objects::revoke_password_job(env, rollout)?,
         Stage::SaveData => operations::save_data(run, installation)?,
         Stage::StopWrites if release.has_elected_masters() => {
-            members()?.run(&MemberRequest::Stop)?
+            members()?.run(&MemberRequest::Stop)?;
         }
         Stage::StopWrites => env.log("the masters keep their roles across a stop"),
         Stage::Switchover => {

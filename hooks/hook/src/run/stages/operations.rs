@@ -91,7 +91,7 @@ fn scope(run: &JobRun<'_, impl Environment>) -> OperationScope {
         run.is_scheduled()
             && desired.view().self_healing().restarts()
             // Self-healing restarts pods unattended, so allow that only if a restart loses no data.
-            && midships_actions::restart::refusal(&desired.chart, &desired.values).is_none()
+            && midships_model::charts::restart_refusal(&desired.chart, &desired.values).is_none()
             // Restart pods only if the hooks have reconciled the current values. If the hooks were
             // skipped, the new pod template has passed none of the pre-upgrade checks.
             && run.env.mark(degradation::RECONCILED).as_ref() == Some(&run.file.digest)

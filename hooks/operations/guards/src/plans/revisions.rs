@@ -2,7 +2,6 @@
 //! new template at their next restart.
 
 use k8s_openapi::api::core::v1::{Container, PodSpec, PodTemplateSpec};
-use serde_json::Value;
 
 use crate::objects::{DIGEST, ObjectMetadataAccess, REVISION, is_ready, template};
 use crate::rollout::HelmRollout;

@@ -7,8 +7,8 @@ use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_engine::simulation::{SharedState, SimulatedWorld, locked};
 use midships_engine::step::{Direction, Memory, Responses, Step, Verdict};
+use midships_model::input::RenderTimeInput;
 use midships_operations_guards::objects::{ObjectMetadataAccess, REVISION};
-use midships_operations_guards::rendering::RenderTimeInput;
 use midships_operations_guards::steps::GuardStep;
 use midships_operations_guards::{
     AppliedRevision, DeclaredStatefulSet, GuardOperation, GuardStage, HelmRollout, undrained,

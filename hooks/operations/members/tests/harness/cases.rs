@@ -174,7 +174,7 @@ fn a_request_that_would_lose_data_or_a_quorum_is_refused() {
         (
             discard("b"),
             with(GroupKind::Fixed, 2, "a", |it| {
-                it.role = ReplicationRole::Unknown
+                it.role = ReplicationRole::Unknown;
             }),
             "may hold the newest data",
         ),

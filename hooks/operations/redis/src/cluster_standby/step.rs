@@ -1,14 +1,13 @@
 //! The steps that promote or demote a Redis Cluster site, in the form that the journal stores.
 
-use midships_engine::step::{Direction, Limits, Step, Verdict};
-use midships_operations_workloads::verdict::{self, wait};
+use midships_engine::step::{Direction, Limits, Verdict};
 use serde::{Deserialize, Serialize};
 
 use super::command::ConfigMapEntries;
 use super::saving::{self, SaveBaselines};
 use super::site::{Assessment, BACK_OFF_SECONDS, ClusterSite};
 use super::{demotion, following, joining, promotion};
-use crate::query::{Answer, Observation, Query};
+use crate::query::{Observation, Query};
 use crate::shard_slots::ShardSlots;
 use crate::steps::condition::StepBehavior;
 use crate::vocabulary::Command;

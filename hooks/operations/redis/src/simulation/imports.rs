@@ -67,7 +67,7 @@ impl Simulation for RedisCluster {
     }
 
     fn fingerprint(&self) -> String {
-        self.0.identity().fingerprint
+        self.0.fingerprint()
     }
 
     fn invariant(&self) -> Result<(), String> {

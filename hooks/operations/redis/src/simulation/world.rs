@@ -64,6 +64,8 @@ impl Simulation for SimulatedCluster {
         self.advance(now);
         let (address, request) = match command {
             Command::Redis { address, request } => (address, request),
+            // The sites have a simulator of their own.
+            Command::Order { .. } | Command::Record { .. } => return Ok(()),
             Command::Restart(clearance) => {
                 self.evict(clearance);
                 return Ok(());

@@ -569,6 +569,8 @@ impl RunnerIo for Refusing<'_> {
             }
             Command::Move(tasks) => self.moves(tasks),
             Command::Restart(_)
+            | Command::Order { .. }
+            | Command::Record { .. }
             | Command::GrowClaim(_)
             | Command::MakeRoom(_)
             | Command::Change(_) => None,
@@ -810,7 +812,7 @@ fn lasting(scenario: &Scenario, fault: Fault, end: &str) -> Result<bool, String>
         let repaired = Arc::new(Mutex::new(repaired));
         let shards = locked(&repaired).simulation.desired().clone();
         let repair = run(&repaired, &RepairSlots::new(shards, Phase::After), None);
-        repair.identity().fingerprint?;
+        repair.fingerprint()?;
         let open = locked(&repaired).simulation.open();
         if !matches!(repair.outcome, Outcome::Done { .. }) || open > 0 {
             return Err(format!("{open} slots stay open: {}", repair.outcome));

@@ -10,7 +10,7 @@ use midships_engine::harness::{Scenario, exercise_sampled};
 use midships_engine::report::Outcome;
 use midships_engine::runner::{self, PlanningTime};
 use midships_engine::simulation::{SharedState, SimulatedWorld, locked};
-use midships_engine::step::{Limits, Operation, OperationIdentity, Phase, PlanningOutcome};
+use midships_engine::step::{Operation, OperationIdentity, Phase, PlanningOutcome};
 use midships_model::redis::replication::Role::{self, Primary, Standby};
 use midships_model::redis_cluster::replication::ClusterReplication;
 use midships_operations_redis::cluster_standby::{self};

@@ -283,6 +283,7 @@ impl TopicTransferSimulation {
     }
 
     /// Gives a master a replica that has the queues of a deleted topic.
+    #[must_use]
     pub fn with_stale_queues(mut self, name: &str, topic: &str) -> Self {
         if let Some(master) = self.at(name) {
             master.copies = Some([topic.to_owned()].into());

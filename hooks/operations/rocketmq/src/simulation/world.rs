@@ -114,6 +114,7 @@ impl Simulation for SimulatedCluster {
             Query::Kubernetes(query) => Ok(Answer::Kubernetes(self.ask_kubernetes(query))),
             Query::Accounts(address) => Ok(Answer::Accounts(self.accounts.table(address))),
             Query::Inventory(_) => Ok(Answer::Inventory(self.inventory())),
+            Query::QueueEnd { .. } => Ok(Answer::QueueEnd(0)),
             Query::Rocketmq { address, request } => {
                 let mut answer = self.exchange(address, request)?;
                 if let Answer::Rocketmq(rocketmq::Answer {

@@ -36,7 +36,7 @@ impl TargetQueue<'_> {
     /// The queries for the queue's end offset on this broker and on its master.
     pub(super) fn queries(&self) -> [Query; 2] {
         [self.address, &self.master.address].map(|address| Query::QueueEnd {
-            address: address.clone(),
+            address: address.to_owned(),
             topic: self.topic.clone(),
             queue: self.id,
         })

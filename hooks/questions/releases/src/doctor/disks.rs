@@ -6,8 +6,6 @@ use std::time::Duration;
 use futures::{StreamExt, stream};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use midships_actions::deleted_files;
-use midships_actions::stop_risk::StopRisk;
 use midships_client_kubernetes::Client;
 use midships_client_kubernetes::fields::data_mount;
 use midships_client_kubernetes::growth::REPLACE_ANNOTATION;
@@ -16,6 +14,8 @@ use midships_model::fields::ByteQuantity;
 use midships_model::monitoring::common::CommonThresholds;
 use midships_model::monitoring::forecast::VolumeForecastWindows;
 use midships_model::view;
+use midships_risks::deleted_files;
+use midships_risks::stop_risk::StopRisk;
 
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};

@@ -160,7 +160,7 @@ impl ReleaseSnapshot {
             desired,
             digest: hash(&applied.text),
             is_stopped,
-            replication: replication,
+            replication,
             revision: applied.revision,
             maps,
             pods,

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt, stream};
-use midships_actions::stop_risk::StopRisk;
 use midships_answers::{Problem, ProblemKind};
 use midships_client_redis::{CallError, InfoFields, SLOTS};
 use midships_model::monitoring::redis::Thresholds;
@@ -12,6 +11,7 @@ use midships_model::redis::replication::Role;
 use midships_model::view;
 use midships_questions_redis::topology::{ReplicationRole, Server};
 use midships_questions_redis::{Query, QueryTransport, Topology};
+use midships_risks::stop_risk::StopRisk;
 
 use super::catalog::{FindingKind, Severity};
 use super::finding::{Diagnosis, Remedy};

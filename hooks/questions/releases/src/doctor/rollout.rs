@@ -3,8 +3,8 @@
 use k8s_openapi::api::batch::v1::{Job, UncountedTerminatedPods};
 use k8s_openapi::api::core::v1::PodSpec;
 use kube::ResourceExt;
-use midships_actions::ACTION_JOURNAL;
 use midships_client_kubernetes::degradation;
+use midships_engine::journal::ACTION_JOURNAL;
 
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};

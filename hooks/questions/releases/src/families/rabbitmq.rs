@@ -76,7 +76,7 @@ pub(crate) const FAMILY: Family = Family {
             query: |access| Box::pin(list(access, ListedResource::Shovels)),
         },
     ],
-    restart_refusal: midships_actions::restart::refusal,
+    restart_refusal: midships_model::charts::restart_refusal,
 };
 
 fn secret(desired: &DesiredRelease<Value>) -> String {

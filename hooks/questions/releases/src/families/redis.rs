@@ -54,7 +54,7 @@ pub(crate) const FAMILY: Family = Family {
     has_standbys: true,
     topology: |access| Box::pin(topology(access)),
     listings: &[],
-    restart_refusal: midships_actions::restart::refusal,
+    restart_refusal: midships_model::charts::restart_refusal,
 };
 
 fn workloads(chart: &str, values: ReleaseValues<'_>) -> WorkloadSizes {

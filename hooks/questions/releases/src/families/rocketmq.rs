@@ -43,7 +43,7 @@ pub(crate) const FAMILY: Family = Family {
     has_standbys: false,
     topology: |access| Box::pin(topology(access)),
     listings: &[],
-    restart_refusal: midships_actions::restart::refusal,
+    restart_refusal: midships_model::charts::restart_refusal,
 };
 
 fn workloads(_: &str, values: ReleaseValues<'_>) -> WorkloadSizes {

@@ -12,7 +12,6 @@ use midships_client_kubernetes::Transport;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use rustls::ServerConfig;
 use rustls::crypto::ring::default_provider;
-use serde::de::DeserializeOwned;
 use serde_json::{Value, from_value, json};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
@@ -110,7 +109,7 @@ impl Cluster {
     }
 }
 
-impl Transport<UserFacingError> for Cluster {
+impl Transport<crate::api::UserFacingError> for Cluster {
     fn send<'a>(
         &'a self,
         _: &'a str,

@@ -90,7 +90,7 @@ pub(crate) fn add_objects(
     let input = new.input();
     let values = input
         .as_ref()
-        .map(HookInput::all_values)
+        .map(|input| input.desired.values.clone())
         .unwrap_or_default();
     let kept =
         (ReleaseValues::of(&values).brokers().allow_restart() == Some(false)).then_some("broker");

@@ -32,8 +32,9 @@
 {{- define "midships-console.releaseLabels" }}{{ include "midships-console@0.8.0.releaseLabels" . }}{{ end }}
 {{- define "midships-console.resolveSecurity" }}{{ include "midships-console@0.8.0.resolveSecurity" . }}{{ end }}
 {{- define "midships-console.resources" }}{{ include "midships-console@0.8.0.resources" . }}{{ end }}
+{{- define "midships-console.selectOwnImage" }}{{ include "midships-console@0.8.0.selectOwnImage" . }}{{ end }}
 {{- define "midships-console.serviceAccountAnnotations" }}{{ include "midships-console@0.8.0.serviceAccountAnnotations" . }}{{ end }}
-{{- define "midships-console.splitValues" }}{{ include "midships-console@0.8.0.splitValues" . }}{{ end }}
+{{- define "midships-console.storeValues" }}{{ include "midships-console@0.8.0.storeValues" . }}{{ end }}
 {{- define "midships-console.thousandths" }}{{ include "midships-console@0.8.0.thousandths" . }}{{ end }}
 {{- define "midships-console.topologySpread" }}{{ include "midships-console@0.8.0.topologySpread" . }}{{ end }}
 {{- define "midships-console.unmet" }}{{ include "midships-console@0.8.0.unmet" . }}{{ end }}

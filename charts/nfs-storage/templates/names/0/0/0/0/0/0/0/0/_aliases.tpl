@@ -32,7 +32,7 @@
 {{- define "nfs-storage.resolveSecurity" }}{{ include "nfs-storage@0.8.0.resolveSecurity" . }}{{ end }}
 {{- define "nfs-storage.resources" }}{{ include "nfs-storage@0.8.0.resources" . }}{{ end }}
 {{- define "nfs-storage.serviceAccountAnnotations" }}{{ include "nfs-storage@0.8.0.serviceAccountAnnotations" . }}{{ end }}
-{{- define "nfs-storage.splitValues" }}{{ include "nfs-storage@0.8.0.splitValues" . }}{{ end }}
+{{- define "nfs-storage.storeValues" }}{{ include "nfs-storage@0.8.0.storeValues" . }}{{ end }}
 {{- define "nfs-storage.thousandths" }}{{ include "nfs-storage@0.8.0.thousandths" . }}{{ end }}
 {{- define "nfs-storage.topologySpread" }}{{ include "nfs-storage@0.8.0.topologySpread" . }}{{ end }}
 {{- define "nfs-storage.unmet" }}{{ include "nfs-storage@0.8.0.unmet" . }}{{ end }}

@@ -68,15 +68,16 @@
 {{- define "rabbitmq.restoreRules" }}{{ include "rabbitmq@0.8.0.restoreRules" . }}{{ end }}
 {{- define "rabbitmq.robotText" }}{{ include "rabbitmq@0.8.0.robotText" . }}{{ end }}
 {{- define "rabbitmq.scrapeAnnotations" }}{{ include "rabbitmq@0.8.0.scrapeAnnotations" . }}{{ end }}
+{{- define "rabbitmq.selectOwnImage" }}{{ include "rabbitmq@0.8.0.selectOwnImage" . }}{{ end }}
 {{- define "rabbitmq.serverImage" }}{{ include "rabbitmq@0.8.0.serverImage" . }}{{ end }}
 {{- define "rabbitmq.serverSelector" }}{{ include "rabbitmq@0.8.0.serverSelector" . }}{{ end }}
 {{- define "rabbitmq.serverTemplate" }}{{ include "rabbitmq@0.8.0.serverTemplate" . }}{{ end }}
 {{- define "rabbitmq.serverTemplateDigest" }}{{ include "rabbitmq@0.8.0.serverTemplateDigest" . }}{{ end }}
 {{- define "rabbitmq.serviceAccountAnnotations" }}{{ include "rabbitmq@0.8.0.serviceAccountAnnotations" . }}{{ end }}
 {{- define "rabbitmq.settings" }}{{ include "rabbitmq@0.8.0.settings" . }}{{ end }}
-{{- define "rabbitmq.splitValues" }}{{ include "rabbitmq@0.8.0.splitValues" . }}{{ end }}
 {{- define "rabbitmq.stopSeconds" }}{{ include "rabbitmq@0.8.0.stopSeconds" . }}{{ end }}
 {{- define "rabbitmq.storeJob" }}{{ include "rabbitmq@0.8.0.storeJob" . }}{{ end }}
+{{- define "rabbitmq.storeValues" }}{{ include "rabbitmq@0.8.0.storeValues" . }}{{ end }}
 {{- define "rabbitmq.storeVolumes" }}{{ include "rabbitmq@0.8.0.storeVolumes" . }}{{ end }}
 {{- define "rabbitmq.thousandths" }}{{ include "rabbitmq@0.8.0.thousandths" . }}{{ end }}
 {{- define "rabbitmq.topologySpread" }}{{ include "rabbitmq@0.8.0.topologySpread" . }}{{ end }}

@@ -84,6 +84,7 @@
 {{- define "redis-cluster.robotText" }}{{ include "redis-cluster@0.8.0.robotText" . }}{{ end }}
 {{- define "redis-cluster.sandboxedJob" }}{{ include "redis-cluster@0.8.0.sandboxedJob" . }}{{ end }}
 {{- define "redis-cluster.scraped" }}{{ include "redis-cluster@0.8.0.scraped" . }}{{ end }}
+{{- define "redis-cluster.selectOwnImage" }}{{ include "redis-cluster@0.8.0.selectOwnImage" . }}{{ end }}
 {{- define "redis-cluster.serverImage" }}{{ include "redis-cluster@0.8.0.serverImage" . }}{{ end }}
 {{- define "redis-cluster.serverJob" }}{{ include "redis-cluster@0.8.0.serverJob" . }}{{ end }}
 {{- define "redis-cluster.serverTemplate" }}{{ include "redis-cluster@0.8.0.serverTemplate" . }}{{ end }}
@@ -91,9 +92,9 @@
 {{- define "redis-cluster.servers" }}{{ include "redis-cluster@0.8.0.servers" . }}{{ end }}
 {{- define "redis-cluster.serviceAccountAnnotations" }}{{ include "redis-cluster@0.8.0.serviceAccountAnnotations" . }}{{ end }}
 {{- define "redis-cluster.siteRole" }}{{ include "redis-cluster@0.8.0.siteRole" . }}{{ end }}
-{{- define "redis-cluster.splitValues" }}{{ include "redis-cluster@0.8.0.splitValues" . }}{{ end }}
 {{- define "redis-cluster.stopSeconds" }}{{ include "redis-cluster@0.8.0.stopSeconds" . }}{{ end }}
 {{- define "redis-cluster.storeJob" }}{{ include "redis-cluster@0.8.0.storeJob" . }}{{ end }}
+{{- define "redis-cluster.storeValues" }}{{ include "redis-cluster@0.8.0.storeValues" . }}{{ end }}
 {{- define "redis-cluster.storeVolumes" }}{{ include "redis-cluster@0.8.0.storeVolumes" . }}{{ end }}
 {{- define "redis-cluster.thousandths" }}{{ include "redis-cluster@0.8.0.thousandths" . }}{{ end }}
 {{- define "redis-cluster.topologySpread" }}{{ include "redis-cluster@0.8.0.topologySpread" . }}{{ end }}

@@ -37,10 +37,11 @@
 {{- define "redis-restore.resolveSecurity" }}{{ include "redis-restore@0.8.0.resolveSecurity" . }}{{ end }}
 {{- define "redis-restore.resources" }}{{ include "redis-restore@0.8.0.resources" . }}{{ end }}
 {{- define "redis-restore.restoreRules" }}{{ include "redis-restore@0.8.0.restoreRules" . }}{{ end }}
+{{- define "redis-restore.selectOwnImage" }}{{ include "redis-restore@0.8.0.selectOwnImage" . }}{{ end }}
 {{- define "redis-restore.serviceAccountAnnotations" }}{{ include "redis-restore@0.8.0.serviceAccountAnnotations" . }}{{ end }}
 {{- define "redis-restore.sourceSecrets" }}{{ include "redis-restore@0.8.0.sourceSecrets" . }}{{ end }}
-{{- define "redis-restore.splitValues" }}{{ include "redis-restore@0.8.0.splitValues" . }}{{ end }}
 {{- define "redis-restore.storeJob" }}{{ include "redis-restore@0.8.0.storeJob" . }}{{ end }}
+{{- define "redis-restore.storeValues" }}{{ include "redis-restore@0.8.0.storeValues" . }}{{ end }}
 {{- define "redis-restore.storeVolumes" }}{{ include "redis-restore@0.8.0.storeVolumes" . }}{{ end }}
 {{- define "redis-restore.thousandths" }}{{ include "redis-restore@0.8.0.thousandths" . }}{{ end }}
 {{- define "redis-restore.unmet" }}{{ include "redis-restore@0.8.0.unmet" . }}{{ end }}

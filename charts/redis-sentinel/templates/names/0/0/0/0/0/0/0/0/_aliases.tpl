@@ -83,6 +83,7 @@
 {{- define "redis-sentinel.robotText" }}{{ include "redis-sentinel@0.8.0.robotText" . }}{{ end }}
 {{- define "redis-sentinel.sandboxedJob" }}{{ include "redis-sentinel@0.8.0.sandboxedJob" . }}{{ end }}
 {{- define "redis-sentinel.scraped" }}{{ include "redis-sentinel@0.8.0.scraped" . }}{{ end }}
+{{- define "redis-sentinel.selectOwnImage" }}{{ include "redis-sentinel@0.8.0.selectOwnImage" . }}{{ end }}
 {{- define "redis-sentinel.sentinelEnvironment" }}{{ include "redis-sentinel@0.8.0.sentinelEnvironment" . }}{{ end }}
 {{- define "redis-sentinel.sentinelTemplate" }}{{ include "redis-sentinel@0.8.0.sentinelTemplate" . }}{{ end }}
 {{- define "redis-sentinel.sentinelTemplateDigest" }}{{ include "redis-sentinel@0.8.0.sentinelTemplateDigest" . }}{{ end }}
@@ -93,9 +94,9 @@
 {{- define "redis-sentinel.serviceAccountAnnotations" }}{{ include "redis-sentinel@0.8.0.serviceAccountAnnotations" . }}{{ end }}
 {{- define "redis-sentinel.siteRole" }}{{ include "redis-sentinel@0.8.0.siteRole" . }}{{ end }}
 {{- define "redis-sentinel.sourceSecrets" }}{{ include "redis-sentinel@0.8.0.sourceSecrets" . }}{{ end }}
-{{- define "redis-sentinel.splitValues" }}{{ include "redis-sentinel@0.8.0.splitValues" . }}{{ end }}
 {{- define "redis-sentinel.stopSeconds" }}{{ include "redis-sentinel@0.8.0.stopSeconds" . }}{{ end }}
 {{- define "redis-sentinel.storeJob" }}{{ include "redis-sentinel@0.8.0.storeJob" . }}{{ end }}
+{{- define "redis-sentinel.storeValues" }}{{ include "redis-sentinel@0.8.0.storeValues" . }}{{ end }}
 {{- define "redis-sentinel.storeVolumes" }}{{ include "redis-sentinel@0.8.0.storeVolumes" . }}{{ end }}
 {{- define "redis-sentinel.thousandths" }}{{ include "redis-sentinel@0.8.0.thousandths" . }}{{ end }}
 {{- define "redis-sentinel.topologySpread" }}{{ include "redis-sentinel@0.8.0.topologySpread" . }}{{ end }}

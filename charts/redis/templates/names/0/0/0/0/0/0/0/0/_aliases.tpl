@@ -81,6 +81,7 @@
 {{- define "redis.robotText" }}{{ include "redis@0.8.0.robotText" . }}{{ end }}
 {{- define "redis.sandboxedJob" }}{{ include "redis@0.8.0.sandboxedJob" . }}{{ end }}
 {{- define "redis.scraped" }}{{ include "redis@0.8.0.scraped" . }}{{ end }}
+{{- define "redis.selectOwnImage" }}{{ include "redis@0.8.0.selectOwnImage" . }}{{ end }}
 {{- define "redis.serverImage" }}{{ include "redis@0.8.0.serverImage" . }}{{ end }}
 {{- define "redis.serverJob" }}{{ include "redis@0.8.0.serverJob" . }}{{ end }}
 {{- define "redis.serverTemplate" }}{{ include "redis@0.8.0.serverTemplate" . }}{{ end }}
@@ -88,9 +89,9 @@
 {{- define "redis.serviceAccountAnnotations" }}{{ include "redis@0.8.0.serviceAccountAnnotations" . }}{{ end }}
 {{- define "redis.siteRole" }}{{ include "redis@0.8.0.siteRole" . }}{{ end }}
 {{- define "redis.sourceSecrets" }}{{ include "redis@0.8.0.sourceSecrets" . }}{{ end }}
-{{- define "redis.splitValues" }}{{ include "redis@0.8.0.splitValues" . }}{{ end }}
 {{- define "redis.stopSeconds" }}{{ include "redis@0.8.0.stopSeconds" . }}{{ end }}
 {{- define "redis.storeJob" }}{{ include "redis@0.8.0.storeJob" . }}{{ end }}
+{{- define "redis.storeValues" }}{{ include "redis@0.8.0.storeValues" . }}{{ end }}
 {{- define "redis.storeVolumes" }}{{ include "redis@0.8.0.storeVolumes" . }}{{ end }}
 {{- define "redis.thousandths" }}{{ include "redis@0.8.0.thousandths" . }}{{ end }}
 {{- define "redis.topologySpread" }}{{ include "redis@0.8.0.topologySpread" . }}{{ end }}

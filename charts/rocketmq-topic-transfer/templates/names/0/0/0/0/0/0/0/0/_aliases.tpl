@@ -34,8 +34,9 @@
 {{- define "rocketmq-topic-transfer.releaseLabels" }}{{ include "rocketmq-topic-transfer@0.8.0.releaseLabels" . }}{{ end }}
 {{- define "rocketmq-topic-transfer.resolveSecurity" }}{{ include "rocketmq-topic-transfer@0.8.0.resolveSecurity" . }}{{ end }}
 {{- define "rocketmq-topic-transfer.resources" }}{{ include "rocketmq-topic-transfer@0.8.0.resources" . }}{{ end }}
+{{- define "rocketmq-topic-transfer.selectOwnImage" }}{{ include "rocketmq-topic-transfer@0.8.0.selectOwnImage" . }}{{ end }}
 {{- define "rocketmq-topic-transfer.serviceAccountAnnotations" }}{{ include "rocketmq-topic-transfer@0.8.0.serviceAccountAnnotations" . }}{{ end }}
-{{- define "rocketmq-topic-transfer.splitValues" }}{{ include "rocketmq-topic-transfer@0.8.0.splitValues" . }}{{ end }}
+{{- define "rocketmq-topic-transfer.storeValues" }}{{ include "rocketmq-topic-transfer@0.8.0.storeValues" . }}{{ end }}
 {{- define "rocketmq-topic-transfer.thousandths" }}{{ include "rocketmq-topic-transfer@0.8.0.thousandths" . }}{{ end }}
 {{- define "rocketmq-topic-transfer.topics" }}{{ include "rocketmq-topic-transfer@0.8.0.topics" . }}{{ end }}
 {{- define "rocketmq-topic-transfer.unmet" }}{{ include "rocketmq-topic-transfer@0.8.0.unmet" . }}{{ end }}

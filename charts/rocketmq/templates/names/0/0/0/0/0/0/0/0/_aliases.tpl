@@ -99,10 +99,11 @@
 {{- define "rocketmq.restoreRules" }}{{ include "rocketmq@0.8.0.restoreRules" . }}{{ end }}
 {{- define "rocketmq.robotText" }}{{ include "rocketmq@0.8.0.robotText" . }}{{ end }}
 {{- define "rocketmq.scraped" }}{{ include "rocketmq@0.8.0.scraped" . }}{{ end }}
+{{- define "rocketmq.selectOwnImage" }}{{ include "rocketmq@0.8.0.selectOwnImage" . }}{{ end }}
 {{- define "rocketmq.serverJob" }}{{ include "rocketmq@0.8.0.serverJob" . }}{{ end }}
 {{- define "rocketmq.serviceAccountAnnotations" }}{{ include "rocketmq@0.8.0.serviceAccountAnnotations" . }}{{ end }}
-{{- define "rocketmq.splitValues" }}{{ include "rocketmq@0.8.0.splitValues" . }}{{ end }}
 {{- define "rocketmq.storeJob" }}{{ include "rocketmq@0.8.0.storeJob" . }}{{ end }}
+{{- define "rocketmq.storeValues" }}{{ include "rocketmq@0.8.0.storeValues" . }}{{ end }}
 {{- define "rocketmq.storeVolumes" }}{{ include "rocketmq@0.8.0.storeVolumes" . }}{{ end }}
 {{- define "rocketmq.thousandths" }}{{ include "rocketmq@0.8.0.thousandths" . }}{{ end }}
 {{- define "rocketmq.topologySpread" }}{{ include "rocketmq@0.8.0.topologySpread" . }}{{ end }}

@@ -11,7 +11,6 @@ use midships_engine::step::Problem;
 use midships_model::backup::Location;
 use midships_model::backup::location::{Addressing, Authentication, Checksum, S3, StoreType};
 
-use super::arguments::StoreArguments;
 use crate::input::late_secrets;
 
 // The paths at which the chart template `shared/backup` mounts the Job's volumes and Secrets.
@@ -72,7 +71,7 @@ fn spool_room(directory: &Path, limit: u64) -> u64 {
     })
 }
 
-fn open(bucket: &Bucket, checksums: Option<bool>) -> Result<Store> {
+pub(crate) fn open(bucket: &Bucket, checksums: Option<bool>) -> Result<Store> {
     checksums.map_or_else(
         || Store::s3(bucket),
         |checksums| Store::s3_with_checksums(bucket, checksums),
@@ -130,34 +129,6 @@ fn secret_key(secret: &str, path: &str) -> Result<Option<String>> {
         .transpose()
 }
 
-/// Opens the store that `--store` names.
-pub(crate) fn local(place: &StoreArguments, checksums: Option<bool>) -> Result<Store> {
-    let location = place.store.as_deref().unwrap_or_default();
-    let Some(path) = location.strip_prefix("s3://") else {
-        return Store::directory(Path::new(location));
-    };
-    let (name, prefix) = path.split_once('/').unwrap_or((path, ""));
-    let bucket = Bucket {
-        name: name.to_owned(),
-        endpoint: place
-            .endpoint
-            .clone()
-            .unwrap_or_else(|| aws_endpoint("s3", &place.region)),
-        region: place.region.clone(),
-        is_virtual_host: place.virtual_host,
-        proxy: None,
-        credentials: Credentials::from_lookup("environment", &|key| std::env::var(key).ok())?,
-        authorities: place
-            .store_ca
-            .as_deref()
-            .map(read)
-            .transpose()?
-            .unwrap_or_default()
-            .into(),
-    };
-    Ok(open(&bucket, checksums)?.child(prefix))
-}
-
 /// The private keys in the file that `--identity` names.
 pub(crate) fn local_identities(file: Option<&Path>) -> Result<DecryptionKeys> {
     file.map_or_else(
@@ -166,7 +137,7 @@ pub(crate) fn local_identities(file: Option<&Path>) -> Result<DecryptionKeys> {
     )
 }
 
-fn read(file: &Path) -> Result<String> {
+pub(crate) fn read(file: &Path) -> Result<String> {
     std::fs::read_to_string(file)
         .map_err(|error| Problem::new(file.display(), error, "check the path"))
 }
