@@ -14,8 +14,7 @@ from .redis_datasets import DATASETS
 from .redis_recorder import Recording
 
 MOST_RUNS = 5
-# A dependency of this feature sets mimalloc as the global allocator.
-MIMALLOC = ("--package=midships-hook", "--features=midships-client-rabbitmq/http-client-errors")
+MIMALLOC = ("--package=midships-hook", "--features=mimalloc")
 TASKS = ("create", "restore", "record")
 DATASET = DATASETS[0]
 

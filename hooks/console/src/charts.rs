@@ -106,7 +106,7 @@ pub(crate) async fn changes(
     let offering = shared.catalogue().find(chart.as_str())?;
     // Validating large values takes milliseconds, which would block other requests on the single-threaded runtime.
     let asked = move || match offering {
-        Some(offering) => offering.change(&edited.old, &edited.new),
+        Some(offering) => Ok(offering.change(&edited.old, &edited.new)),
         None => midships_generate::change(chart.as_str(), &edited.old, &edited.new),
     };
     let answer = tokio::task::spawn_blocking(asked).await;

@@ -103,7 +103,7 @@ pub(crate) async fn run(
     let task = tokio::task::spawn_blocking(move || {
         let (values, before) = (&request.values, request.before.as_deref());
         match offering {
-            Some(offering) => offering.review(values, before, release.as_ref()),
+            Some(offering) => Ok(offering.review(values, before, release.as_ref())),
             None => midships_generate::review(chart.as_str(), values, before, release.as_ref()),
         }
     });

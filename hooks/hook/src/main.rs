@@ -13,7 +13,7 @@
 //!   [`Release`](families::registration::Release).
 //! - [`engine`] runs operations in a [`RealWorld`](engine::world::RealWorld), through a family's
 //!   [`Adapter`](engine::adapter::Adapter).
-//! - [`backup`] has the backup and restore commands.
+//! - [`backup`] has the backup and restore commands, and [`tasks`] what they share with the families.
 //! - [`input`] reads arguments, values and mounted Secrets, and [`kubernetes`] finds releases.
 //! - [`output`] turns a [`Failure`](output::failure::Failure) into a log summary and an [`Exit`]
 //!   code.
@@ -32,6 +32,10 @@ use std::process::ExitCode;
 
 use crate::output::exit::Exit;
 use crate::output::log;
+
+#[cfg(feature = "mimalloc")]
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     #[cfg(static_glibc)]

@@ -187,8 +187,10 @@ fn invalid_output_of_a_plugin_is_not_repeated() {
 async fn an_expired_credential_is_renewed_before_a_request() {
     let at = Workstation::new();
     let user = at.plugin(&json!({"token": "t$run", "expirationTimestamp": "2001-01-01T00:00:00Z"}));
-    let mut selection = ContextSelection::default();
-    selection.kubeconfig = Some(at.kubeconfig("config", &user).into());
+    let selection = ContextSelection {
+        kubeconfig: Some(at.kubeconfig("config", &user).into()),
+        ..ContextSelection::default()
+    };
     let client = Client::from_selection(&selection, None).await.unwrap();
     for expected in ["t2", "t3"] {
         client.config_maps_of_release("example").await.unwrap();

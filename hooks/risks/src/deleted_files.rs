@@ -85,6 +85,9 @@ pub async fn stop_risk(client: &Client, pod: &Pod) -> Option<Option<StopRisk>> {
 }
 
 /// Rewrites the AOF of each Redis server whose AOF was deleted, and waits for the new files.
+///
+/// # Errors
+/// When a server cannot rewrite its AOF.
 pub async fn save_redis(client: &Client, pods: &[Pod]) -> Result<()> {
     let mut servers = pods.to_vec();
     servers.retain(|pod| component_of(&pod.metadata).as_deref() == Some("server"));

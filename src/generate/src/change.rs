@@ -73,31 +73,24 @@ pub enum ChangePreview {
 /// When no chart has that name.
 pub fn change(chart: &str, old: &str, new: &str) -> Result<ChangePreview, ChangeError> {
     let target = ValidationTarget::named(chart).context(ValidateSnafu)?;
-    between(&target, old, new)
+    Ok(between(&target, old, new))
 }
 
 /// Previews the upgrade from `old` to `new` values. Fields that an offering sets are reported under
 /// their paths in the base chart.
-///
-/// # Errors
-/// If the model has a bug.
-pub(crate) fn between(
-    target: &ValidationTarget<'_>,
-    old: &str,
-    new: &str,
-) -> Result<ChangePreview, ChangeError> {
+pub(crate) fn between(target: &ValidationTarget<'_>, old: &str, new: &str) -> ChangePreview {
     let mut sides = Vec::new();
     for (side, text) in [(UpgradeSide::Old, old), (UpgradeSide::New, new)] {
-        let mut findings = validate::check(target, text, None).context(ValidateSnafu)?;
+        let mut findings = validate::check(target, text, None);
         if !findings.is_empty() {
             mask_findings(&mut findings, text);
-            return Ok(ChangePreview::Refused(side, findings));
+            return ChangePreview::Refused(side, findings);
         }
         sides.push(validate::merged_with_defaults(target.described(), text));
     }
     let findings = validate::advisories::introduced(target, &target.complete(&sides[0]), new);
     if !findings.is_empty() {
-        return Ok(ChangePreview::Refused(UpgradeSide::New, findings));
+        return ChangePreview::Refused(UpgradeSide::New, findings);
     }
     let (old, new) = (&sides[0], &sides[1]);
     let UpgradeAssessment { changes, risks } = target.assess(target, old, new);
@@ -117,12 +110,12 @@ pub(crate) fn between(
             .model
             .estimate(&target.complete(new), &operations)
     };
-    Ok(ChangePreview::Changes(UpgradeChanges {
+    ChangePreview::Changes(UpgradeChanges {
         changes,
         operations,
         timeout_seconds,
         risks,
-    }))
+    })
 }
 
 /// Formats a value as one line of YAML, for display.

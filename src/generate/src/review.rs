@@ -28,7 +28,7 @@ pub fn review(
     before: Option<&str>,
     release: Option<&HelmRelease>,
 ) -> Result<ValuesReview, ValidateError> {
-    of(&ValidationTarget::named(chart)?, text, before, release)
+    Ok(of(&ValidationTarget::named(chart)?, text, before, release))
 }
 
 pub(crate) fn of(
@@ -36,10 +36,10 @@ pub(crate) fn of(
     text: &str,
     before: Option<&str>,
     release: Option<&HelmRelease>,
-) -> Result<ValuesReview, ValidateError> {
+) -> ValuesReview {
     let chart = target.entry.model.chart;
     let values = target.complete(&validate::merged_with_defaults(target.described(), text));
-    let mut findings = validate::check(target, text, release)?;
+    let mut findings = validate::check(target, text, release);
     let totals = findings
         .is_empty()
         .then(|| totals::of((target.entry.workloads)(&values), &values));
@@ -62,9 +62,9 @@ pub(crate) fn of(
         Some(name) => name.to_owned(),
         None => full_name(name("nameOverride").unwrap_or(chart), &release.name),
     });
-    Ok(ValuesReview {
+    ValuesReview {
         findings,
         totals,
         full_name,
-    })
+    }
 }

@@ -135,7 +135,7 @@ fn the_values_schema_of_each_offering_accepts_random_values_as_the_model_does() 
             described: offering.description(),
             form: offering.form(),
             merged: &|text| offering.merged(text),
-            validate: &|text| offering.validate(text, None).unwrap(),
+            validate: &|text| offering.validate(text, None),
         };
         judge.write();
     }

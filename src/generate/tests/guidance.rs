@@ -97,7 +97,7 @@ fn labels_do_not_repeat_their_group_and_stay_unique() {
 
 #[test]
 fn a_hint_keeps_only_the_remedies_that_an_offering_allows() {
-    let hint = |plan: &Offering, values: &str| plan.validate(values, None).unwrap().remove(0).hint;
+    let hint = |plan: &Offering, values: &str| plan.validate(values, None).remove(0).hint;
     let values = "brokers: {configuration: {flushDiskType: SYNC_FLUSH}}";
     let exposed = "exposed: [{path: brokers.configuration}]";
     let open = offering(

@@ -243,7 +243,7 @@ fn rule_table(rules_of: fn(&ChartModel) -> Vec<Rule>) -> String {
         writeln!(
             text,
             "| `{id}` | {charts} | {} | {} |",
-            cell(allowed),
+            cell(&allowed),
             cell(hint)
         )
         .unwrap();

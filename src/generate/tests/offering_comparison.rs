@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 fn compare(old: &Offering, new: &Offering, values: &str) -> ReleaseUpgrade {
     let releases = [("orders".to_owned(), values.to_owned())];
-    new.compare(old, &releases).unwrap().releases.remove(0)
+    new.compare(old, &releases).releases.remove(0)
 }
 
 fn put(values: &mut Value, path: &str, value: Value) {
@@ -76,7 +76,7 @@ fn random_offering(random: &mut Rng, chart: &str) -> Offering {
 fn passes_check(offering: &Offering, values: &Value) -> bool {
     let text = values.to_string();
     let mut directives = offering.rejected_directives(&text).into_iter();
-    offering.validate(&text, None).unwrap().is_empty()
+    offering.validate(&text, None).is_empty()
         && directives.all(|finding| finding.severity != Severity::Error)
 }
 

@@ -325,9 +325,8 @@ fn an_own_field_is_described_and_changed_like_any_other() {
             "{name}"
         );
     }
-    let ChangePreview::Changes(changes) = offering
-        .change("costCenter: 1000", "{costCenter: 2000, tier: gold}")
-        .unwrap()
+    let ChangePreview::Changes(changes) =
+        offering.change("costCenter: 1000", "{costCenter: 2000, tier: gold}")
     else {
         panic!("the values are refused");
     };
@@ -447,7 +446,7 @@ fn a_new_version_is_compared_with_the_previous_one() {
         let [previous, next] = [&old, &new].map(|rest| examples::sound(&file("redis", rest)));
         let releases =
             Vec::from_iter(values.map(|values| ("orders".to_owned(), values.to_owned())));
-        let comparison = next.compare(&previous, &releases).unwrap();
+        let comparison = next.compare(&previous, &releases);
         let found: Vec<_> = comparison
             .releases
             .iter()
@@ -469,7 +468,7 @@ fn a_comparison_sees_the_default_size_and_the_base_chart() {
         .find(|(path, _)| path.ends_with("order-queue.yaml"))
         .unwrap();
     let was_large = examples::sound(&queue.replace("default: small", "default: large"));
-    let comparison = examples::sound(&queue).compare(&was_large, &[]).unwrap();
+    let comparison = examples::sound(&queue).compare(&was_large, &[]);
     assert!(
         comparison
             .releases
@@ -480,11 +479,11 @@ fn a_comparison_sees_the_default_size_and_the_base_chart() {
     let [redis, sentinel] =
         ["redis", "redis-sentinel"].map(|chart| examples::sound(&file(chart, "")));
     assert_eq!(
-        sentinel.compare(&redis, &[]).unwrap().releases[0].outcome,
+        sentinel.compare(&redis, &[]).releases[0].outcome,
         UpgradeOutcome::Stranded
     );
     for offering in examples::all() {
-        let comparison = offering.compare(&offering, &[]).unwrap();
+        let comparison = offering.compare(&offering, &[]);
         assert!(
             comparison.compatible
                 && comparison
@@ -601,7 +600,7 @@ fn every_field_that_a_remedy_names_can_be_set_in_each_example() {
                         !values.iter().any(|value| term.values.contains(value))
                     })
                 });
-                let findings = offering.validate(&values.to_string(), None).unwrap();
+                let findings = offering.validate(&values.to_string(), None);
                 let is_locked = findings
                     .iter()
                     .any(|finding| finding.rule == "unknown-field");

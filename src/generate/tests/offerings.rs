@@ -55,7 +55,7 @@ fn every_example_is_a_chart_whose_templates_and_fields_agree() {
         let again = examples::named(offering.name()).chart().unwrap();
         assert_eq!(chart, again, "the same file gives the same bytes");
         assert_eq!(
-            offering.validate("", None).unwrap().len(),
+            offering.validate("", None).len(),
             usize::from(["team-brokers", "billed-cache"].contains(&offering.name()))
         );
     }
@@ -108,7 +108,7 @@ fn forms_show_what_is_exposed_and_nothing_else() {
 fn what_is_locked_is_unknown_to_values_and_what_is_hidden_is_not() {
     let offering = examples::named("order-queue");
     let found = |text: &str| -> Vec<String> {
-        let findings = offering.validate(text, None).unwrap();
+        let findings = offering.validate(text, None);
         findings.iter().map(ToString::to_string).collect()
     };
     assert_eq!(
@@ -130,7 +130,7 @@ fn what_is_locked_is_unknown_to_values_and_what_is_hidden_is_not() {
 fn tighter_bounds_hold_and_the_base_charts_rules_too() {
     let offering = examples::named("team-brokers");
     let found = |text: &str| -> Vec<String> {
-        let findings = offering.validate(text, None).unwrap();
+        let findings = offering.validate(text, None);
         findings.iter().map(ToString::to_string).collect()
     };
     let good = "brokers: {clusterName: orders, groups: 4}\n";
@@ -143,7 +143,7 @@ fn tighter_bounds_hold_and_the_base_charts_rules_too() {
 #[test]
 fn a_change_of_the_size_says_what_each_field_that_it_sets_takes() {
     let offering = examples::named("order-queue");
-    let told = |old: &str, new: &str| match offering.change(old, new).unwrap() {
+    let told = |old: &str, new: &str| match offering.change(old, new) {
         ChangePreview::Changes(changes) => serde_json::to_value(&changes).unwrap(),
         ChangePreview::Refused(side, findings) => panic!("{side:?}: {findings:?}"),
     };
@@ -249,7 +249,7 @@ exposed:
     assert_eq!(paths(offering.form()), shown);
     let chart = offering.chart().unwrap();
     assert_eq!(offering.lint(&chart).unwrap(), Vec::<String>::new());
-    let found = offering.validate("nfs: {server: other}\n", None).unwrap();
+    let found = offering.validate("nfs: {server: other}\n", None);
     assert_eq!(found[0].found, "a field locked by the offering team-files");
     let page = String::from_utf8(chart.files["README.md"].clone()).unwrap();
     assert!(

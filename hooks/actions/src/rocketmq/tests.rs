@@ -81,11 +81,13 @@ impl Broker {
             .borrow_mut()
             .insert(from.to_owned(), Vec::new());
         for index in 0..count {
-            let mut letter = StoredMessage::default();
-            letter.body = index.to_string().into_bytes();
-            letter.properties = [("RETRY_TOPIC", from), ("DELAY", "3"), ("KEYS", "k")]
-                .map(|(name, value)| (name.to_owned(), value.to_owned()))
-                .into();
+            let letter = StoredMessage {
+                body: index.to_string().into_bytes(),
+                properties: [("RETRY_TOPIC", from), ("DELAY", "3"), ("KEYS", "k")]
+                    .map(|(name, value)| (name.to_owned(), value.to_owned()))
+                    .into(),
+                ..StoredMessage::default()
+            };
             broker.store(DEAD, letter);
         }
         broker
@@ -574,11 +576,12 @@ fn a_broker_group_that_is_not_registered_is_reported_and_refuses_writes() {
 }
 
 fn message(id: &str, keys: &str) -> StoredMessage {
-    let mut message = StoredMessage::default();
-    message.properties = [("UNIQ_KEY", id), ("KEYS", keys)]
-        .map(|(name, value)| (name.to_owned(), value.to_owned()))
-        .into();
-    message
+    StoredMessage {
+        properties: [("UNIQ_KEY", id), ("KEYS", keys)]
+            .map(|(name, value)| (name.to_owned(), value.to_owned()))
+            .into(),
+        ..StoredMessage::default()
+    }
 }
 
 #[test]

@@ -1,7 +1,5 @@
 //! The error type of management API requests.
 
-#[cfg(feature = "http-client-errors")]
-use rabbitmq_http_client::error::HttpClientError;
 use serde_json::Value;
 use snafu::Snafu;
 
@@ -75,24 +73,6 @@ impl From<serde_json::Error> for Error {
     fn from(error: serde_json::Error) -> Self {
         Self::Invalid {
             why: format!("unexpected JSON: {error}"),
-        }
-    }
-}
-
-#[cfg(feature = "http-client-errors")]
-impl From<HttpClientError> for Error {
-    fn from(error: HttpClientError) -> Self {
-        match error {
-            HttpClientError::ClientErrorResponse {
-                status_code, body, ..
-            }
-            | HttpClientError::ServerErrorResponse {
-                status_code, body, ..
-            } => Self::rejected(status_code, &body.unwrap_or_default()),
-            HttpClientError::RequestError { error, .. } => error.into(),
-            other => Self::Invalid {
-                why: other.to_string(),
-            },
         }
     }
 }

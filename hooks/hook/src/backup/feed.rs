@@ -296,10 +296,14 @@ mod tests {
 
     #[test]
     fn the_alerts_read_the_metrics_and_the_lag_excludes_the_delay() {
-        let mut replication = ClusterReplication::default();
-        replication.delay_minutes = 2;
-        let mut status = StandbyStatus::default();
-        status.applied = Some(now() - 150_000_000);
+        let replication = ClusterReplication {
+            delay_minutes: 2,
+            ..ClusterReplication::default()
+        };
+        let status = StandbyStatus {
+            applied: Some(now() - 150_000_000),
+            ..StandbyStatus::default()
+        };
         let feeder = StandbyFeeder {
             access: SecretMounts {
                 credentials: None,

@@ -64,7 +64,7 @@ fn effect(event: &KeyChangeEvent) -> &'static str {
     match event.effect {
         KeyChangeKind::Deleted => "deleted",
         KeyChangeKind::Flushed => "flushed",
-        _ => "written",
+        KeyChangeKind::Written => "written",
     }
 }
 

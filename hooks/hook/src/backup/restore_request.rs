@@ -423,11 +423,12 @@ impl<'a> RestoreRequest<'a> {
             }
             Ok(())
         };
-        let mut options = RestoreOptions::default();
-        options.skip_memory_check = self.skip_memory_check;
-        options.is_retaken = self.live.is_some() || self.moment.is_some();
-        options.keys = self.keys.unwrap_or_default();
-        options.before_overwrite = Some(&back_up);
+        let options = RestoreOptions {
+            skip_memory_check: self.skip_memory_check,
+            is_retaken: self.live.is_some() || self.moment.is_some(),
+            keys: self.keys.unwrap_or_default(),
+            before_overwrite: Some(&back_up),
+        };
         let result = Restore {
             control,
             servers,

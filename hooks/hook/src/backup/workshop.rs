@@ -79,10 +79,11 @@ impl TemporaryServerSetup {
 
     /// Returns the replay options. A Job uses the sandbox container if its chart provides one.
     pub(crate) fn choices(&self) -> ReplayOptions<'static> {
-        let mut choices = ReplayOptions::default();
-        choices.sandbox =
-            (self.release.is_some() && Path::new(SANDBOX).exists()).then_some(Path::new(SOCKET));
-        choices
+        ReplayOptions {
+            sandbox: (self.release.is_some() && Path::new(SANDBOX).exists())
+                .then_some(Path::new(SOCKET)),
+            ..ReplayOptions::default()
+        }
     }
 
     pub(crate) fn workshop(&self) -> ReplayEnvironment<'_> {

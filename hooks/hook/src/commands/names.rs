@@ -57,15 +57,17 @@ impl WantedNames {
             it.get_id() == "release" || it.get_value_names().is_some_and(|all| all == ["RELEASE"])
         });
         let release = releases.find_map(|it| typed(it.get_id().as_str()));
-        let mut selection = ContextSelection::default();
-        selection.context = value("context").map(str::to_owned);
-        selection.kubeconfig = value("kubeconfig").map(|path| {
-            let home = path.strip_prefix("~/").zip(std::env::var_os("HOME"));
-            home.map_or_else(
-                || PathBuf::from(path),
-                |(rest, home)| Path::new(&home).join(rest),
-            )
-        });
+        let selection = ContextSelection {
+            context: value("context").map(str::to_owned),
+            kubeconfig: value("kubeconfig").map(|path| {
+                let home = path.strip_prefix("~/").zip(std::env::var_os("HOME"));
+                home.map_or_else(
+                    || PathBuf::from(path),
+                    |(rest, home)| Path::new(&home).join(rest),
+                )
+            }),
+            ..ContextSelection::default()
+        };
         let product = PRODUCTS
             .into_iter()
             .find(|it| matches.subcommand_name() == Some(it));

@@ -260,8 +260,10 @@ mod tests {
 
     fn described(created: &str, status: &Value) -> GroupMember {
         let pod = json!({"metadata": {"uid": "a", "creationTimestamp": created}, "spec": {"containers": [{"name": "server"}]}, "status": status});
-        let mut member = GroupMember::default();
-        member.volume_created = moment(Some(&Time(VOLUME_CREATED.parse().unwrap()))).unwrap();
+        let mut member = GroupMember {
+            volume_created: moment(Some(&Time(VOLUME_CREATED.parse().unwrap()))).unwrap(),
+            ..GroupMember::default()
+        };
         describe_pod(&mut member, &serde_json::from_value(pod).unwrap());
         member
     }

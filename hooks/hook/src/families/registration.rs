@@ -62,8 +62,6 @@ pub(crate) struct Chart {
     pub is_cluster: bool,
     /// Deserializes and validates the desired state.
     pub read: ReleaseReader,
-    /// Returns the chart's default values.
-    pub defaults: fn() -> Value,
     /// The values fields that allow deleting data. Each takes effect only for the Helm change that
     /// sets it.
     pub discard_fields: &'static [DataLossOptInField],
@@ -128,7 +126,6 @@ impl Chart {
             name: V::CHART,
             is_cluster: true,
             read,
-            defaults: || serde_json::json!(V::default()),
             discard_fields: &[],
             migration: "restore a backup there",
         }

@@ -32,7 +32,7 @@ pub(crate) fn as_flag(moment: &RecoveryTarget) -> String {
         RecoveryTarget::EndOf(id) => format!("--to={id}"),
         RecoveryTarget::Before(point) => format!("--before={point}"),
         RecoveryTarget::BeforeDeletion(_) => "--to=before-delete".to_owned(),
-        _ => "--to=latest".to_owned(),
+        RecoveryTarget::Latest => "--to=latest".to_owned(),
     }
 }
 

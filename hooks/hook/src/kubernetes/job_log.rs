@@ -152,8 +152,10 @@ mod tests {
 
     #[test]
     fn the_command_that_stops_a_job_addresses_the_same_cluster() {
-        let mut selection = ContextSelection::default();
-        selection.context = Some("east's".to_owned());
+        let selection = ContextSelection {
+            context: Some("east's".to_owned()),
+            ..ContextSelection::default()
+        };
         let text = continues("r-replay-x", "shop", &selection);
         assert!(
             text.contains(r"kubectl delete job r-replay-x -n shop --context 'east'\''s'"),

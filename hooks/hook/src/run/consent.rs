@@ -358,7 +358,10 @@ mod tests {
             "redis-cluster",
         ] {
             let (mut values, mut found) = (
-                (crate::families::chart(chart).unwrap().defaults)(),
+                midships_model::charts::description(chart)
+                    .unwrap()
+                    .defaults()
+                    .clone(),
                 Vec::new(),
             );
             collect("", &values, &mut found);

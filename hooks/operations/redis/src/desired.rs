@@ -280,7 +280,7 @@ impl DesiredRelease {
     /// Computes the digest from the other fields and the pod templates.
     fn digested(mut self, templates: &BTreeMap<String, String>) -> Self {
         let wanted = &self.requirements;
-        let sizes = (self.volume_mebibytes, self.sentinel_mebibytes);
+        let volumes = (self.volume_mebibytes, self.sentinel_mebibytes);
         let source_writes = wanted.takeover.as_ref().map(|it| it.source_writes);
         // With `discardLostSlots`, a stored plan that is stuck at a lost shard is replaced instead of resumed.
         let sites = (
@@ -293,7 +293,7 @@ impl DesiredRelease {
             &self.shards,
             templates,
             &self.settings,
-            sizes,
+            volumes,
             &self.outside,
             sites
         ));

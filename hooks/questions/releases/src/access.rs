@@ -24,12 +24,6 @@ pub struct ReleaseConnectionInfo {
     places: PodRoutes,
 }
 
-// Implemented by hand, because earlier versions of `ReleaseConnectionInfo` were `UnwindSafe` and
-// `RefUnwindSafe`. The Kubernetes client in `places` only sends requests, so a panic leaves no
-// state half-changed.
-impl std::panic::UnwindSafe for ReleaseConnectionInfo {}
-impl std::panic::RefUnwindSafe for ReleaseConnectionInfo {}
-
 impl ReleaseConnectionInfo {
     pub(crate) async fn read(
         api: &dyn Api,

@@ -10,7 +10,7 @@ use snafu::ResultExt;
 
 use super::change::describe;
 use super::offering::{of_options, read_valid_offering};
-use super::{CommandOutcome, Error, JsonSnafu, OutputSnafu, ValidateSnafu, counted, read_text};
+use super::{CommandOutcome, Error, JsonSnafu, OutputSnafu, counted, read_text};
 use crate::arguments::{self, Format};
 use crate::printer::Printer;
 
@@ -36,9 +36,7 @@ pub(crate) fn run(
     for file in &options.values {
         releases.push((file.display().to_string(), read_text(file)?));
     }
-    let comparison = offering
-        .compare(&previous, &releases)
-        .context(ValidateSnafu)?;
+    let comparison = offering.compare(&previous, &releases);
     let lines = if options.output == Format::Json {
         vec![serde_json::to_string_pretty(&comparison).context(JsonSnafu)?]
     } else {
@@ -176,7 +174,7 @@ fn lines(comparison: &OfferingComparison) -> Vec<String> {
             UpgradeOutcome::Upgrades => "upgrades",
             UpgradeOutcome::NeedsNewValues => "needs new values",
             UpgradeOutcome::InvalidValues => "is invalid in the previous version too",
-            _ => "would be STRANDED",
+            UpgradeOutcome::Stranded => "would be STRANDED",
         };
         lines.push(format!("{}: {outcome}", release.name));
         let refusals = release

@@ -32,8 +32,10 @@ pub(crate) fn run(
             input::read(path, input::LIMIT_MIB).context(ReadSnafu { path })?,
         ));
     }
-    let mut options = Options::default();
-    options.from = arguments.from;
+    let mut options = Options {
+        from: arguments.from,
+        ..Options::default()
+    };
     options.source_version.clone_from(&arguments.source_version);
     options.key.clone_from(&arguments.key);
     options.release.clone_from(&arguments.release);

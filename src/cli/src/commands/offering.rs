@@ -66,7 +66,7 @@ impl TargetChart {
     ) -> Result<Vec<Finding>, Error> {
         match self {
             Self::Chart(chart) => generate::validate(chart, text, release),
-            Self::Offering(offering) => offering.validate(text, release),
+            Self::Offering(offering) => Ok(offering.validate(text, release)),
         }
         .context(ValidateSnafu)
     }
@@ -118,7 +118,7 @@ impl TargetChart {
     pub(crate) fn change(&self, old: &str, new: &str) -> Result<ChangePreview, Error> {
         match self {
             Self::Chart(chart) => generate::change(chart, old, new),
-            Self::Offering(offering) => offering.change(old, new),
+            Self::Offering(offering) => Ok(offering.change(old, new)),
         }
         .context(ChangeSnafu)
     }

@@ -81,28 +81,28 @@ pub(super) fn distance(old: &Value, new: &Value, schema: Option<&Value>) -> u128
 
 /// Moves the `accepted` amount as close to the `refused` amount as `is_accepted` allows, by
 /// bisection. Values that are not amounts are returned unchanged.
-pub(super) fn approach<E>(
+pub(super) fn approach(
     mut accepted: Value,
     refused: &Value,
     schema: &Value,
-    is_accepted: impl Fn(&Value) -> Result<bool, E>,
-) -> Result<Value, E> {
+    is_accepted: impl Fn(&Value) -> bool,
+) -> Value {
     let (Some(mut good), Some(mut bad)) = (steps(&accepted, schema), steps(refused, schema)) else {
-        return Ok(accepted);
+        return accepted;
     };
     // Try the adjacent amount first. The accepted amount is usually the field's minimum or maximum,
     // and this single attempt then ends the search.
     let mut next = if good > bad { good - 1 } else { good + 1 };
     while good.abs_diff(bad) > 1 {
         let value = of_steps(next, schema);
-        if is_accepted(&value)? {
+        if is_accepted(&value) {
             (good, accepted) = (next, value);
         } else {
             bad = next;
         }
         next = good.midpoint(bad);
     }
-    Ok(accepted)
+    accepted
 }
 
 /// Converts a value to a count of the smallest unit that suggestions use: millicores for CPU,

@@ -15,7 +15,7 @@ use super::Offering;
 use super::candidates::{self, distance};
 use super::completion::put;
 use super::narrowing::{Bounds, narrowing};
-use crate::validate::{self, ValidateError};
+use crate::validate::{self};
 use crate::yaml;
 
 /// The result of comparing two versions of an offering.
@@ -76,23 +76,17 @@ pub struct ReleaseUpgrade {
 
 impl Offering {
     /// Compares this version with the previous one. `releases` holds the name and the values of each release to check.
-    ///
-    /// # Errors
-    /// If values cannot be validated, which is a bug.
-    pub fn compare(
-        &self,
-        previous: &Self,
-        releases: &[(String, String)],
-    ) -> Result<OfferingComparison, ValidateError> {
+    #[must_use]
+    pub fn compare(&self, previous: &Self, releases: &[(String, String)]) -> OfferingComparison {
         let versions = OfferingVersionPair {
             old: previous,
             new: self,
         };
         let mut upgrades = Vec::new();
         for (name, text) in releases {
-            let findings = previous.errors(text)?;
+            let findings = previous.errors(text);
             upgrades.push(if findings.is_empty() {
-                versions.upgrade(name, text)?
+                versions.upgrade(name, text)
             } else {
                 ReleaseUpgrade::refused(name, UpgradeOutcome::InvalidValues, &findings)
             });
@@ -101,10 +95,10 @@ impl Offering {
             let size = previous.completion.size_field().unwrap_or_default();
             for name in previous.completion.sizes() {
                 let text = json!({ size: name }).to_string();
-                upgrades.push(versions.upgrade(&format!("a release of {size} {name}"), &text)?);
+                upgrades.push(versions.upgrade(&format!("a release of {size} {name}"), &text));
             }
             // Also test a release that sets no size, because it gets whichever size is the default.
-            upgrades.push(versions.upgrade("a release with the defaults", "{}")?);
+            upgrades.push(versions.upgrade("a release with the defaults", "{}"));
         }
         let mut fields = Vec::new();
         let has_stranded = upgrades
@@ -134,7 +128,7 @@ impl Offering {
                 && !has_stranded
                 && (text.is_some() || is_exposed && defaults_upgrade)
             {
-                upgrades.extend(versions.refused_example(field, text.is_some())?);
+                upgrades.extend(versions.refused_example(field, text.is_some()));
             }
             fields.extend(text.map(|text| NarrowedField {
                 path: field.path.to_owned(),
@@ -144,19 +138,19 @@ impl Offering {
         let all_upgrade = upgrades
             .iter()
             .all(|upgrade| upgrade.outcome == UpgradeOutcome::Upgrades);
-        Ok(OfferingComparison {
+        OfferingComparison {
             compatible: all_upgrade && (fields.is_empty() || !releases.is_empty()),
             fields,
             releases: upgrades,
-        })
+        }
     }
 
     /// The errors that `midships check` reports for values.
-    fn errors(&self, text: &str) -> Result<Vec<Finding>, ValidateError> {
-        let mut findings = self.validate(text, None)?;
+    fn errors(&self, text: &str) -> Vec<Finding> {
+        let mut findings = self.validate(text, None);
         findings.extend(self.rejected_directives(text));
         findings.retain(|finding| finding.severity == Severity::Error);
-        Ok(findings)
+        findings
     }
 
     fn bounds(&self, path: &str) -> Option<Bounds<'_>> {
@@ -203,7 +197,7 @@ impl OfferingVersionPair<'_> {
         &self,
         field: &FieldDescription<'_>,
         is_narrowed: bool,
-    ) -> Result<Option<ReleaseUpgrade>, ValidateError> {
+    ) -> Option<ReleaseUpgrade> {
         let mut values = self
             .old
             .bounds(field.path)
@@ -218,31 +212,31 @@ impl OfferingVersionPair<'_> {
             put(&mut given, field.path, &value);
             if self
                 .old
-                .errors(&given.to_string())?
+                .errors(&given.to_string())
                 .iter()
                 .all(|finding| finding.rule == REQUIRED)
             {
                 let name = format!("a release with {}: {}", field.path, yaml::scalar(&value));
-                let upgrade = self.upgrade(&name, &given.to_string())?;
+                let upgrade = self.upgrade(&name, &given.to_string());
                 let is_refused = upgrade.outcome != UpgradeOutcome::Upgrades;
                 if upgrade.outcome == UpgradeOutcome::Stranded || is_refused && !is_narrowed {
-                    return Ok(Some(upgrade));
+                    return Some(upgrade);
                 }
             }
         }
-        Ok(None)
+        None
     }
 
     /// Predicts the upgrade of a release with the values in `text`. If they are refused, searches
     /// for the nearest values that the new version allows.
-    fn upgrade(&self, name: &str, text: &str) -> Result<ReleaseUpgrade, ValidateError> {
+    fn upgrade(&self, name: &str, text: &str) -> ReleaseUpgrade {
         if !self.have_one_base() {
             let (old, new) = (self.old.base(), self.new.base());
             let mut upgrade = ReleaseUpgrade::refused(name, UpgradeOutcome::Stranded, &[]);
             upgrade.refusals.push(format!(
                 "chart: a release of {old} cannot become one of {new}"
             ));
-            return Ok(upgrade);
+            return upgrade;
         }
         let current = self.old.merged(text);
         // Collect the required fields that have no value, as in an example release. Only the user
@@ -257,11 +251,11 @@ impl OfferingVersionPair<'_> {
             findings: Vec::new(),
             edits: Vec::new(),
         };
-        attempt.findings = attempt.refusals(text)?;
+        attempt.findings = attempt.refusals(text);
         let mut upgrade =
             ReleaseUpgrade::refused(name, UpgradeOutcome::Upgrades, &attempt.findings);
         if !attempt.findings.is_empty() {
-            attempt.repair()?;
+            attempt.repair();
             upgrade.outcome = if attempt.findings.is_empty() {
                 UpgradeOutcome::NeedsNewValues
             } else {
@@ -278,7 +272,7 @@ impl OfferingVersionPair<'_> {
                 .collect();
         }
         (upgrade.changes, upgrade.risks) = (assessment.changes, assessment.risks);
-        Ok(upgrade)
+        upgrade
     }
 }
 
@@ -300,12 +294,12 @@ struct UpgradeValuesSearch<'a> {
 
 impl UpgradeValuesSearch<'_> {
     /// The errors of `midships check --before` for an upgrade to these values.
-    fn refusals(&self, text: &str) -> Result<Vec<Finding>, ValidateError> {
-        let mut findings = self.new.errors(text)?;
+    fn refusals(&self, text: &str) -> Vec<Finding> {
+        let mut findings = self.new.errors(text);
         findings.retain(|finding| !self.left_to_user.contains(&finding.path));
         let before = self.old.target().complete(&self.current);
         findings.extend(validate::forbidden_from(&self.new.target(), &before, text));
-        Ok(findings)
+        findings
     }
 
     /// What `midships change` reports for an upgrade to these values.
@@ -325,15 +319,14 @@ impl UpgradeValuesSearch<'_> {
         values
     }
 
-    fn edit(&mut self, instruction: String, values: Value) -> Result<(), ValidateError> {
-        self.findings = self.refusals(&values.to_string())?;
+    fn edit(&mut self, instruction: String, values: Value) {
+        self.findings = self.refusals(&values.to_string());
         self.values = values;
         self.edits.push(instruction);
-        Ok(())
     }
 
     /// Edits the values, one field at a time, until nothing is refused or no field is left.
-    fn repair(&mut self) -> Result<(), ValidateError> {
+    fn repair(&mut self) {
         let new = self.new.description();
         for finding in self.findings.clone() {
             // Remove each refused value that is not a settable field of the new version: a locked
@@ -341,7 +334,7 @@ impl UpgradeValuesSearch<'_> {
             let values = self.with(&finding.path, None);
             let is_entry = new.schema_at(&finding.path).is_none();
             if is_entry && values != self.values {
-                self.edit(format!("remove {}", finding.path), values)?;
+                self.edit(format!("remove {}", finding.path), values);
             }
         }
         // Try the fields that the release sets too, not only those that the errors name. An error
@@ -370,29 +363,26 @@ impl UpgradeValuesSearch<'_> {
             let is_required = new
                 .schema_at(&path)
                 .is_some_and(|schema| schema["x-required"] == true);
-            if let Some(value) = self.nearest_value(&path, is_required)? {
+            if let Some(value) = self.nearest_value(&path, is_required) {
                 let text = format!("set {path} to {}", yaml::scalar(&value));
-                self.edit(text, self.with(&path, Some(&value)))?;
+                self.edit(text, self.with(&path, Some(&value)));
             } else if is_required && is_invalid(&self.findings, &path) {
                 self.left_to_user.push(path.clone());
-                self.edit(format!("set {path}"), self.values.clone())?;
+                self.edit(format!("set {path}"), self.values.clone());
             }
             tried.push(path);
         }
-        Ok(())
     }
 
     /// Returns the value nearest to the field's current one that removes an error without causing
     /// another. If there is none, returns the nearest value that is valid for the field itself,
     /// because editing another field may fix the errors that it causes.
-    fn nearest_value(&self, path: &str, is_required: bool) -> Result<Option<Value>, ValidateError> {
-        let Some(bounds) = self.new.bounds(path) else {
-            return Ok(None);
-        };
+    fn nearest_value(&self, path: &str, is_required: bool) -> Option<Value> {
+        let bounds = self.new.bounds(path)?;
         let complete = self.old.target().complete(&self.current);
         let kept = at(&self.current, path).or(at(&complete, path));
         if is_required && kept.is_none_or(is_empty) {
-            return Ok(None);
+            return None;
         }
         let kept = kept.unwrap_or(&bounds.0["default"]);
         let is_named = self.findings.iter().any(|finding| finding.path == path);
@@ -409,18 +399,17 @@ impl UpgradeValuesSearch<'_> {
         };
         let mut valid = None;
         for value in values {
-            let findings = refusals(&value)?;
+            let findings = refusals(&value);
             if is_better(&findings) {
-                return candidates::approach(value, kept, bounds.0, |value| {
-                    Ok(is_better(&refusals(value)?))
-                })
-                .map(Some);
+                return Some(candidates::approach(value, kept, bounds.0, |value| {
+                    is_better(&refusals(value))
+                }));
             }
             if is_invalid(&self.findings, path) && !is_invalid(&findings, path) {
                 valid.get_or_insert(value);
             }
         }
-        Ok(valid)
+        valid
     }
 
     /// Measures how far `value` is from the release's current value `kept`. For a size preset, this

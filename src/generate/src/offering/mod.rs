@@ -37,7 +37,7 @@ use midships_model::rules::{Finding, HelmRelease, Severity};
 use serde_json::{Value, json};
 use snafu::{ResultExt, Snafu};
 
-use crate::change::{ChangeError, ChangePreview};
+use crate::change::ChangePreview;
 use crate::chart::{self, ChartInputs};
 use crate::docs_url::{self, DocsUrl};
 use crate::lint::LintError;
@@ -261,7 +261,7 @@ impl Offering {
             portal: None,
             warnings,
         };
-        let mut findings = offering.defaults_findings()?;
+        let mut findings = offering.defaults_findings();
         findings.extend(offering.directive_findings());
         findings.extend(manifests::unknown_includes(&offering.file, || {
             offering.chart().ok()
@@ -324,15 +324,9 @@ impl Offering {
 
     /// Validates a values file for the offering's chart, as [`crate::validate()`] does for a
     /// built-in chart.
-    ///
-    /// # Errors
-    /// Only if the generator has a bug. Invalid input is reported as findings.
-    pub fn validate(
-        &self,
-        text: &str,
-        release: Option<&HelmRelease>,
-    ) -> Result<Vec<Finding>, ValidateError> {
-        let findings = validate::check(&self.target(), text, release)?;
+    #[must_use]
+    pub fn validate(&self, text: &str, release: Option<&HelmRelease>) -> Vec<Finding> {
+        let findings = validate::check(&self.target(), text, release);
         let told = findings.into_iter().map(|finding| {
             let is_set =
                 finding.rule == "unknown-field" && self.base.schema_at(&finding.path).is_some();
@@ -346,19 +340,17 @@ impl Offering {
                 finding
             }
         });
-        Ok(told.collect())
+        told.collect()
     }
 
     /// Validates the values of an install or upgrade, as [`crate::review()`] does.
-    ///
-    /// # Errors
-    /// If the values cannot be validated, which is a bug.
+    #[must_use]
     pub fn review(
         &self,
         text: &str,
         before: Option<&str>,
         release: Option<&HelmRelease>,
-    ) -> Result<ValuesReview, ValidateError> {
+    ) -> ValuesReview {
         crate::review::of(&self.target(), text, before, release)
     }
 
@@ -388,10 +380,8 @@ impl Offering {
     }
 
     /// Previews the upgrade from `old` to `new` values, as [`crate::change()`] does.
-    ///
-    /// # Errors
-    /// Only if the generator has a bug. Invalid input is reported as findings.
-    pub fn change(&self, old: &str, new: &str) -> Result<ChangePreview, ChangeError> {
+    #[must_use]
+    pub fn change(&self, old: &str, new: &str) -> ChangePreview {
         crate::change::between(&self.target(), old, new)
     }
 
@@ -517,7 +507,7 @@ impl Offering {
 
     /// Validates the default values of each size preset against the built-in chart's rules. A
     /// required field may be empty if the form asks the user for it.
-    fn defaults_findings(&self) -> Result<Vec<Finding>, OfferingError> {
+    fn defaults_findings(&self) -> Vec<Finding> {
         let mut findings = Vec::new();
         let sizes = self.file.sizes.as_ref();
         let names = sizes.map_or_else(
@@ -536,7 +526,7 @@ impl Offering {
                     .map(str::to_owned)
                     .to_vec();
             }
-            let found = self.target().rules(&values, None).context(CheckSnafu)?;
+            let found = self.target().rules(&values, None);
             for finding in found {
                 let is_asked = self.forms.schema_at(&finding.path).is_some()
                     && finding.rule == midships_model::rules::REQUIRED;
@@ -554,7 +544,7 @@ impl Offering {
                 }
             }
         }
-        Ok(findings)
+        findings
     }
 }
 

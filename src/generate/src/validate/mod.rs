@@ -48,27 +48,24 @@ pub fn validate(
     text: &str,
     release: Option<&HelmRelease>,
 ) -> Result<Vec<Finding>, ValidateError> {
-    check(&ValidationTarget::named(chart)?, text, release)
+    Ok(check(&ValidationTarget::named(chart)?, text, release))
 }
 
 /// Validates a values file for a chart or offering. The findings are sorted by source position.
-///
-/// # Errors
-/// If the model has a bug.
 pub(crate) fn check(
     target: &ValidationTarget<'_>,
     text: &str,
     release: Option<&HelmRelease>,
-) -> Result<Vec<Finding>, ValidateError> {
+) -> Vec<Finding> {
     let composed = yaml::compose(text);
     let mut findings = composed.findings;
     if composed.is_broken {
-        return Ok(sorted(findings));
+        return sorted(findings);
     }
     let root = composed.root;
     let given = match root.value() {
         given @ (Value::Object(_) | Value::Null) => given,
-        other => return Ok(vec![document_finding(&root, &other, AS_VALUES)]),
+        other => return vec![document_finding(&root, &other, AS_VALUES)],
     };
     let defaults = target.described().defaults();
     let judged = target.fields.validate_document(&root, &given);
@@ -78,7 +75,7 @@ pub(crate) fn check(
     if let Some(values) = merged.as_object_mut() {
         values.retain(|key, _| !OF_PARENTS.contains(&key.as_str()));
     }
-    let found = target.rules(&merged, release)?;
+    let found = target.rules(&merged, release);
     // Drop rule findings about values that the schema rejected, including a list with a rejected
     // item: those were reset to their defaults.
     let found = found.into_iter().filter(|finding| {
@@ -88,7 +85,7 @@ pub(crate) fn check(
         })
     });
     findings.extend(found.map(|finding| with_positions(finding, &root, defaults)));
-    Ok(finished(target, findings.into_iter()))
+    finished(target, findings.into_iter())
 }
 
 /// Sorts the findings by source position, and removes hints that name a field that the offering

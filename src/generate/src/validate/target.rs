@@ -153,11 +153,7 @@ impl<'a> ValidationTarget<'a> {
 
     /// Checks values, including their defaults, against the model's rules. The findings have no
     /// source positions yet. Values that do not belong to the base chart are skipped.
-    pub(crate) fn rules(
-        &self,
-        values: &Value,
-        release: Option<&HelmRelease>,
-    ) -> Result<Vec<Finding>, ValidateError> {
+    pub(crate) fn rules(&self, values: &Value, release: Option<&HelmRelease>) -> Vec<Finding> {
         let completed = self.complete(values);
         let model = &self.entry.model;
         let mut found = model.check(&completed, release, self.base);
@@ -175,7 +171,7 @@ impl<'a> ValidationTarget<'a> {
                 found.push(Finding::missing(&field));
             }
         }
-        Ok(found)
+        found
     }
 }
 

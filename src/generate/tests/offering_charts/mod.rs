@@ -63,7 +63,7 @@ fn an_offering_is_its_base_chart_with_the_values_that_it_stands_for() {
                 text(&output.stderr)
             );
             for values in &all_values {
-                assert_eq!(offering.validate(values, None).unwrap(), []);
+                assert_eq!(offering.validate(values, None), []);
                 let own = made(name, &program, root, values, &[]);
                 let mut completed = offering.complete(&offering.merged(values));
                 // The manifests can read the offering's own fields, which the base chart lacks.
@@ -191,7 +191,7 @@ exposed:
         "{brokers: {clusterName: a, pod: {terminationGracePeriodSeconds: 1}}}",
         "nameServers: {source: Own}",
     ] {
-        let expected = offering.validate(values, None).unwrap().is_empty();
+        let expected = offering.validate(values, None).is_empty();
         for program in sampled_helms() {
             let output = helm_on("queue", &program, root, &["template", "orders"], values);
             let context = format!("{values}: {}", self::text(&output.stderr));
@@ -248,7 +248,7 @@ fn helm_and_check_enforce_the_bounds_of_a_quantity_in_every_spelling() {
     });
     for ((name, is_good, amount), program) in super::with_helms(3, cases) {
         let values = format!("server: {{resources: {{limits: {{{name}: {amount}}}}}}}");
-        let findings = offering.validate(&values, None).unwrap();
+        let findings = offering.validate(&values, None);
         let output = helm_on(
             offering.name(),
             &program,

@@ -336,7 +336,7 @@ locked:
         ("extraManifests: ['kind: Pod']", false),
     ] {
         assert_eq!(
-            offering.validate(values, None).unwrap().is_empty(),
+            offering.validate(values, None).is_empty(),
             is_valid,
             "{values}"
         );

@@ -103,7 +103,7 @@ impl Case {
 
     /// The fields that `check` refuses.
     pub(crate) fn refused(&self, values: &Map<String, Value>) -> Vec<String> {
-        let findings = self.offering.validate(&yaml(&json!(values)), None).unwrap();
+        let findings = self.offering.validate(&yaml(&json!(values)), None);
         let paths: Vec<String> = findings.into_iter().map(|finding| finding.path).collect();
         assert!(
             paths.iter().all(|path| values.contains_key(path)),

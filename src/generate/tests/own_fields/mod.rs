@@ -61,10 +61,7 @@ fn own_fields_set_labels_settings_and_manifests() {
             "{costCenter: 4711, tier: tin}",
             "{costCenter: 4711, evictionSamples: 2}",
         ] {
-            assert!(
-                !offering.validate(wrong, None).unwrap().is_empty(),
-                "{wrong}"
-            );
+            assert!(!offering.validate(wrong, None).is_empty(), "{wrong}");
             assert!(objects(&offering, &program, wrong).is_err(), "{wrong}");
         }
     }

@@ -65,8 +65,10 @@ fn single(text: &str) -> Files {
 }
 
 fn imported(files: &Files) -> ImportResult {
-    let mut options = Options::default();
-    options.source_version = Some(server::version().name().to_owned());
+    let options = Options {
+        source_version: Some(server::version().name().to_owned()),
+        ..Options::default()
+    };
     import(files, &options).unwrap()
 }
 

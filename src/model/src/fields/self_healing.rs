@@ -3,9 +3,6 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The default schedule. Templates use it too when the key is absent, as after `helm upgrade --reuse-values`.
-pub(crate) const DEFAULT_SCHEDULE: &str = "*/5 * * * *";
-
 /// One cron field: a list of wildcards, values and ranges, each with an optional step.
 macro_rules! cron_field {
     (item $value:literal) => {
@@ -61,7 +58,7 @@ impl Default for SelfHealing {
     fn default() -> Self {
         Self {
             enabled: false,
-            schedule: DEFAULT_SCHEDULE.to_owned(),
+            schedule: "*/5 * * * *".to_owned(),
             restarts: false,
             rebuild_after_node_loss: false,
         }

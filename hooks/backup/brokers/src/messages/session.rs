@@ -66,8 +66,10 @@ pub(super) struct RecorderSession<'a> {
 /// base backups ignore the bytes recorded for the group so far.
 fn restart_log_copy(state: &mut QueueState, group: usize) {
     state.head.last_frame = now().max(state.head.last_frame);
-    let mut log = LogIndex::default();
-    log.since = state.head.last_frame;
+    let log = LogIndex {
+        since: state.head.last_frame,
+        ..LogIndex::default()
+    };
     (state.head.logs_mut()[group], state.head.cursors[group]) = (log, StreamPosition::default());
 }
 

@@ -202,8 +202,10 @@ mod tests {
             ("http://[fd00::1]", "amqp://[fd00::1]"),
             ("http://[fd00::1]:80", "amqp://[fd00::1]"),
         ] {
-            let mut settings = Migration::default();
-            settings.management_url = management.to_owned();
+            let settings = Migration {
+                management_url: management.to_owned(),
+                ..Migration::default()
+            };
             assert_eq!(amqp_url(&settings), amqp);
         }
     }

@@ -62,9 +62,10 @@ impl Pair {
 
     /// Runs the migration, and checks its outcome, its report, and that it leaves no shovel.
     fn expect(&self, outcome: &str, phrases: &[&str]) {
-        let mut mounts = SourceSecretMounts::default();
-        mounts.login = self.source.directory.path().into();
-        mounts.tls = self.source.directory.path().into();
+        let mounts = SourceSecretMounts {
+            login: self.source.directory.path().into(),
+            tls: self.source.directory.path().into(),
+        };
         let report = Mutex::new(String::new());
         let publish = |text: &str| {
             report.lock().unwrap().push_str(text);

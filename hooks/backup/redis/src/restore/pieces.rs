@@ -206,7 +206,9 @@ impl<'p, 'a> LargeValueWriter<'p, 'a> {
                 )?;
             }
             Element::Skeleton(_) => {}
-            _ => return Err(io::Error::other("the value cannot be written in pieces")),
+            Element::Oversized => {
+                return Err(io::Error::other("the value cannot be written in pieces"));
+            }
         }
         Ok(())
     }

@@ -100,8 +100,10 @@ fn an_interrupted_copy_continues_from_a_new_snapshot() {
         source.run("PUBLISH channel x");
         let (files, resumed) = (capture(&live, &target), saved.lock().unwrap().clone());
         in_task(|control| {
-            let mut options = RestoreOptions::default();
-            options.is_retaken = is_retaken;
+            let options = RestoreOptions {
+                is_retaken,
+                ..RestoreOptions::default()
+            };
             Restore {
                 control,
                 servers: &servers(&[&target]),

@@ -55,8 +55,10 @@ impl RecordingDirectory {
         if let Ok(Some(single)) = read_json::<SiteStatus>(&self.0, FILE)
             && single.updated > 0
         {
-            let mut unknown = SiteStatus::default();
-            unknown.is_promoted = true;
+            let unknown = SiteStatus {
+                is_promoted: true,
+                ..SiteStatus::default()
+            };
             let _ = self.write_presence(&unknown);
         }
         let kept = retention.as_micros() / u128::from(SiteStatus::INTERVAL.unsigned_abs());

@@ -253,7 +253,7 @@ impl NodeClient {
             AdditionalPodQuery::RetainedMessages => count(cli::COUNT_RETAINED).await?,
             AdditionalPodQuery::UncoordinatedNodes => count(cli::COUNT_UNCOORDINATED).await?,
             AdditionalPodQuery::StopObstacles => count(cli::COUNT_CRITICAL).await?,
-            _ => return Err(unsupported()),
+            AdditionalPodQuery::AccessAttempts => return Err(unsupported()),
         })
     }
 

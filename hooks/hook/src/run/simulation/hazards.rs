@@ -271,7 +271,7 @@ fn denied_change(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
 }
 
 fn consent_to_stop(_: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
-    new.manifest["allowDataLossOnStop"] = json!(true);
+    new.values["allowDataLossOnStop"] = json!(true);
 }
 
 fn stale_consent_to_stop(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
@@ -373,7 +373,7 @@ fn skipped_restart(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
 }
 
 fn claim_labels(_: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
-    new.manifest["persistence.storage.labels"] = json!({"backup": "daily"});
+    new.values["persistence"]["storage"]["labels"] = json!({"backup": "daily"});
 }
 
 fn unfinished_restore(it: &Rc<SimulatedRelease>, _: &mut HelmRevision) {
@@ -392,7 +392,7 @@ fn is_rebuilt(it: &SimulatedRelease) -> bool {
 }
 
 fn healing_restarts(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
-    new.manifest["selfHealing.restarts"] = json!(true);
+    new.values["selfHealing"]["restarts"] = json!(true);
     it.set_mark(RECONCILED, &new.file().digest);
 }
 
@@ -436,7 +436,7 @@ fn prepare(start: JobScenario) -> (Rc<SimulatedRelease>, HelmRevision) {
             new.rendering["createsSecrets"] = json!(true);
         }
         WhileStopped | ActionWhileStopped => {
-            new.manifest["stopped"] = json!(true);
+            new.values["stopped"] = json!(true);
             release.apply(&new);
         }
         PostStop => release.objects().remove_servers(),
@@ -456,7 +456,7 @@ fn meet(
     let (release, mut new) = prepare(start);
     arrange(&release, &mut new);
     if matches!(start, PreStop | PostStop) {
-        new.manifest["stopped"] = json!(true);
+        new.values["stopped"] = json!(true);
     }
     let (ask, trigger) = match start {
         Install | PreUpgrade | WithoutSecret | PreStop | WhileStopped => {

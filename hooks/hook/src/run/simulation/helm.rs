@@ -170,7 +170,7 @@ impl SimulatedRelease {
             JobRequest::Upgrade(Some((pointer, value))) => {
                 *new.values.pointer_mut(pointer).unwrap() = value.clone();
             }
-            JobRequest::Stop => new.manifest["stopped"] = json!(true),
+            JobRequest::Stop => new.values["stopped"] = json!(true),
             _ => new.values["label"] = json!(self.jobs.get()),
         }
         // Record the data loss that the user accepts. Setting a `discard…` field gives up a lost

@@ -38,9 +38,6 @@ pub(crate) fn forbidden(object: &str, message: &str) -> Error {
 pub(crate) struct HelmRevision {
     pub chart: &'static str,
     pub values: Value,
-    /// The values in `manifest.json`, which has the fields that `desired.json` omits, by dotted
-    /// path.
-    pub manifest: Value,
     pub rendering: Value,
 }
 
@@ -48,12 +45,11 @@ impl HelmRevision {
     /// The data of the hook's ConfigMap.
     fn data(&self) -> BTreeMap<String, String> {
         let desired = json!({
-            "format": 1, "chart": self.chart, "chartVersion": "0.5.0", "release": "r", "namespace": "shop", "fullName": "r",
-            "templates": {"server": "one"}, "values": self.values
+            "format": 1, "chart": self.chart, "chartVersion": env!("CARGO_PKG_VERSION"), "release": "r", "namespace": "shop",
+            "fullName": "r", "templates": {"server": "one"}, "values": self.values
         });
         let keys = [
             ("desired.json", desired),
-            ("manifest.json", json!({"values": self.manifest})),
             ("rendering.json", self.rendering.clone()),
             ("revision", json!(1)),
         ];

@@ -217,8 +217,8 @@ impl SimulatedRelease {
         leftover: Option<&str>,
         is_busy: bool,
     ) -> Option<Rc<Self>> {
-        let storage = json!({"mode": "StorageClass", "className": "old", "size": "1Gi"});
-        let mut values = json!({"persistence": {"storage": storage}});
+        let storage = json!({"mode": "StorageClass", "className": "old", "size": "1Gi", "replaceVolumes": true});
+        let mut values = json!({"persistence": {"storage": storage}, "selfHealing": {"rebuildAfterNodeLoss": true}});
         for field in consent::fields(family.chart) {
             let (group, name) = field.path.split_once('.').unwrap();
             values[group][name] = json!(false);
@@ -226,7 +226,6 @@ impl SimulatedRelease {
         let first = HelmRevision {
             chart: family.chart,
             values,
-            manifest: json!({"persistence.storage.replaceVolumes": true, "selfHealing.rebuildAfterNodeLoss": true}),
             rendering: json!({}),
         };
         let release = Rc::new(Self {

@@ -250,7 +250,7 @@ mod tests {
             let model = midships_model::charts::model(name).unwrap();
             let description = model.description().unwrap();
             for (mode, expected) in [("EmptyDir", true), ("StorageClass", false)] {
-                let mut wanted = (crate::families::chart(name).unwrap().defaults)();
+                let mut wanted = description.defaults().clone();
                 *wanted.pointer_mut(storage).unwrap() = json!(mode);
                 let found = loses_data(model, &wanted, &description);
                 assert_eq!(found, expected, "{name} {mode}");
@@ -260,11 +260,11 @@ mod tests {
 
     #[test]
     fn a_stop_never_advises_a_change_that_is_refused() {
-        let chart = crate::families::chart("redis").unwrap();
-        let model = midships_model::charts::model(chart.name).unwrap();
-        let (old, mut new) = ((chart.defaults)(), (chart.defaults)());
+        let model = midships_model::charts::model("redis").unwrap();
+        let description = model.description().unwrap();
+        let (old, mut new) = (description.defaults(), description.defaults().clone());
         new["persistence"]["storage"]["accessMode"] = json!("ReadWriteOncePod");
-        let changes = model.assess(&old, &new, &model.description().unwrap());
+        let changes = model.assess(old, &new, &description);
         for is_stopped in [false, true] {
             let problem = check_changes(&changes.changes, is_stopped).unwrap_err();
             assert!(problem.remedy.starts_with("set it back"), "{problem:?}");
@@ -273,18 +273,12 @@ mod tests {
 
     #[test]
     fn only_changes_that_need_no_server_may_accompany_a_stop() {
-        let chart = crate::families::chart("redis-cluster").unwrap();
-        let model = midships_model::charts::model(chart.name).unwrap();
+        let model = midships_model::charts::model("redis-cluster").unwrap();
+        let description = model.description().unwrap();
         let check = |pointer: &str, value: Value| {
-            let (old, mut new) = ((chart.defaults)(), (chart.defaults)());
+            let (old, mut new) = (description.defaults(), description.defaults().clone());
             *new.pointer_mut(pointer).unwrap() = value;
-            check_changes(
-                &model
-                    .assess(&old, &new, &model.description().unwrap())
-                    .changes,
-                true,
-            )
-            .is_ok()
+            check_changes(&model.assess(old, &new, &description).changes, true).is_ok()
         };
         assert!(check("/server/resources/limits/memory", json!("64Gi")));
         assert!(check("/server/pod/nodeSelector", json!({"pool": "b"})));

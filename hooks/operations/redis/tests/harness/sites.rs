@@ -36,8 +36,10 @@ fn values(role: Role, is_confirmed: bool) -> Values {
 }
 
 fn sized(role: Role, is_confirmed: bool, shards: u32) -> Values {
-    let mut replication = ClusterReplication::default();
-    replication.role = role;
+    let mut replication = ClusterReplication {
+        role,
+        ..ClusterReplication::default()
+    };
     (replication.force_promotion, replication.discard_local_data) = (
         is_confirmed && role == Primary,
         is_confirmed && role == Standby,

@@ -51,8 +51,8 @@ impl Redactor {
     fn fields(&self, mut fields: Map<String, Value>) -> Map<String, Value> {
         fields.retain(|name, _| !DROPPED.contains(&name.as_str()));
         let redacted = fields.into_iter().map(|(name, mut value)| {
-            // Match on the last segment of the name, because the keys of `manifest.json` are dotted
-            // paths.
+            // Match on the last segment of the name, because releases before 0.8 store values by
+            // dotted path.
             match (name.rsplit('.').next(), &mut value) {
                 (Some("env" | "httpHeaders"), Value::Array(entries)) => entries
                     .iter_mut()

@@ -80,8 +80,10 @@ fn large_commands_are_replayed_in_pieces_in_a_sandbox() {
     let (moment, socket) = (recorder.settle(), server.directory.path().join("socket"));
     let path = socket.clone();
     std::thread::spawn(move || sandbox::serve(&path, Path::new(&program())));
-    let mut choices = ReplayOptions::default();
-    choices.sandbox = Some(&socket);
+    let choices = ReplayOptions {
+        sandbox: Some(&socket),
+        ..ReplayOptions::default()
+    };
     // The second server starts after the first has ended.
     for _ in 0..2 {
         let (replayed, target) = (

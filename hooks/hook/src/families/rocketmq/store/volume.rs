@@ -114,23 +114,25 @@ pub(crate) fn parse(lines: &BTreeSet<String>) -> BrokerVolumeState {
             .filter_map(|word| word.parse().ok())
             .collect()
     };
-    let mut volume = BrokerVolumeState::default();
-    volume.has_scripts = lines.contains("scripts");
-    volume.can_align = lines.contains("aligns");
-    volume.has_joined_late = lines.contains("joined-late");
-    volume.is_new = lines.contains("new-replica");
-    volume.has_stale_queues = lines.contains("stale-queues");
-    volume.has_stage = lines.contains("restore");
-    volume.has_seed = lines.contains("seed");
-    volume.has_fixed_role = lines.contains("fixed-role");
-    volume.is_empty = lines.contains("empty");
-    volume.can_convert = lines.contains("converts");
-    volume.version = lines
-        .iter()
-        .filter_map(|line| line.strip_prefix("version "))
-        .collect();
-    volume.id = numbers("id ").first().and_then(|id| (*id).try_into().ok());
-    volume.epoch = numbers("epoch ").first().copied().unwrap_or(0);
+    let mut volume = BrokerVolumeState {
+        has_scripts: lines.contains("scripts"),
+        can_align: lines.contains("aligns"),
+        has_joined_late: lines.contains("joined-late"),
+        is_new: lines.contains("new-replica"),
+        has_stale_queues: lines.contains("stale-queues"),
+        has_stage: lines.contains("restore"),
+        has_seed: lines.contains("seed"),
+        has_fixed_role: lines.contains("fixed-role"),
+        is_empty: lines.contains("empty"),
+        can_convert: lines.contains("converts"),
+        version: lines
+            .iter()
+            .filter_map(|line| line.strip_prefix("version "))
+            .collect(),
+        id: numbers("id ").first().and_then(|id| (*id).try_into().ok()),
+        epoch: numbers("epoch ").first().copied().unwrap_or(0),
+        ..BrokerVolumeState::default()
+    };
     if let [used, free] = numbers("kibibytes ")[..] {
         volume.room = ((used + free) / 100 * FULL_PERCENT)
             .saturating_sub(used)

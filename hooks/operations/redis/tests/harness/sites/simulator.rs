@@ -331,12 +331,14 @@ impl Site {
             status.layouts.insert(CHAIN.to_owned(), self.slots.clone());
         }
         if let Some(stop) = record.stop {
-            let mut stopped = StopResponse::default();
-            stopped.id = stop.id;
-            stopped.is_final = record
-                .status
-                .and_then(|it| it.stop)
-                .is_some_and(|it| it.id == stop.id);
+            let mut stopped = StopResponse {
+                id: stop.id,
+                is_final: record
+                    .status
+                    .and_then(|it| it.stop)
+                    .is_some_and(|it| it.id == stop.id),
+                ..StopResponse::default()
+            };
             if self.is_other_primary && !stop.is_forced {
                 stopped.is_final = true;
                 stopped.refusal = Some(StandbyProblem::new(
