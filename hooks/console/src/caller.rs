@@ -28,7 +28,7 @@ impl CallerToken {
     pub(crate) const SCHEME: &'static str = "token";
 
     /// The value of the `Authorization` header for requests to the API server.
-    pub fn authorization(&self) -> HeaderValue {
+    pub(crate) fn authorization(&self) -> HeaderValue {
         self.0.clone()
     }
 

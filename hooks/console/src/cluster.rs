@@ -136,7 +136,7 @@ impl KubernetesConnection {
     ///
     /// # Errors
     /// When the request fails or times out, or the response has an error status.
-    pub async fn send(
+    pub(crate) async fn send(
         &self,
         caller: &CallerToken,
         object: &str,

@@ -29,7 +29,7 @@ pub type Result<T, E = ProblemDetails> = std::result::Result<T, E>;
 
 impl ProblemDetails {
     /// A problem with a status and its explanation.
-    pub fn new(status: StatusCode, detail: impl Into<String>) -> Self {
+    pub(crate) fn new(status: StatusCode, detail: impl Into<String>) -> Self {
         Self {
             title: status.canonical_reason().unwrap_or("Problem").to_owned(),
             status: status.as_u16(),

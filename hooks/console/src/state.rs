@@ -103,13 +103,13 @@ impl SharedState {
 
     /// The Kubernetes API client of the cluster that this state serves.
     #[must_use]
-    pub fn cluster(&self) -> &KubernetesConnection {
+    pub(crate) fn cluster(&self) -> &KubernetesConnection {
         &self.0.cluster
     }
 
     /// The configuration that the server was started with.
     #[must_use]
-    pub fn configuration(&self) -> &Configuration {
+    pub(crate) fn configuration(&self) -> &Configuration {
         &self.0.common.configuration
     }
 
@@ -126,7 +126,7 @@ impl SharedState {
 
     /// The post-render policies, by name.
     #[must_use]
-    pub fn policies(&self) -> &Policies {
+    pub(crate) fn policies(&self) -> &Policies {
         &self.0.common.policies
     }
 
@@ -138,7 +138,7 @@ impl SharedState {
 
     /// The poll results that the watchers of this cluster share.
     #[must_use]
-    pub fn looks(&self) -> &PollCache {
+    pub(crate) fn looks(&self) -> &PollCache {
         &self.0.looks
     }
 

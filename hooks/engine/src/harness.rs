@@ -135,13 +135,13 @@ pub struct CaseCounts {
 impl CaseCounts {
     /// The total number of cases, including interleaved schedules.
     #[must_use]
-    pub fn total(&self) -> usize {
+    pub(crate) fn total(&self) -> usize {
         self.cases.values().sum::<usize>() + usize::try_from(self.interleaved).unwrap_or(usize::MAX)
     }
 
     /// The number of cases of one kind for a step and direction.
     #[must_use]
-    pub fn of(&self, step: usize, direction: Direction, kind: FaultCaseKind) -> usize {
+    pub(crate) fn of(&self, step: usize, direction: Direction, kind: FaultCaseKind) -> usize {
         let key = (Some(step), direction == Direction::Undoing, kind);
         self.cases.get(&key).copied().unwrap_or(0)
     }

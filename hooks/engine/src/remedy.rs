@@ -51,7 +51,7 @@ impl RemedyContext {
 
     /// The instruction to the user for an action, in the imperative.
     #[must_use]
-    pub fn render(&self, remedy: Remedy) -> String {
+    pub(crate) fn render(&self, remedy: Remedy) -> String {
         let applied = self.applied.as_deref().unwrap_or("RELEASE REVISION");
         match (remedy, self.deployer) {
             (Remedy::Upgrade, DeploymentTool::Helm) => "run `helm upgrade`",

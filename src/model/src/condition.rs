@@ -65,7 +65,7 @@ impl FieldCondition {
     ///
     /// # Errors
     /// When the text is not a condition or names a field or a value that does not exist.
-    pub fn read(text: &str, beside: &str, schema: &Value) -> Result<Self, ConditionError> {
+    pub(crate) fn read(text: &str, beside: &str, schema: &Value) -> Result<Self, ConditionError> {
         let mut condition = Self::default();
         for term in text.split("&&") {
             condition = condition.and(&Self {

@@ -129,7 +129,7 @@ impl Artifact {
 
     /// The last segment of the repository name.
     #[must_use]
-    pub fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         &self.name
     }
 

@@ -135,7 +135,7 @@ impl Metadata {
     /// # Errors
     /// When the text is not YAML, has an unknown field, or lacks a required one, or when the
     /// `apiVersion`, name or version is not valid for an OCI chart.
-    pub fn parse(text: &str) -> Result<Self, Error> {
+    pub(crate) fn parse(text: &str) -> Result<Self, Error> {
         let metadata: Self = yaml::from_str(text).context(SyntaxSnafu)?;
         ensure!(
             metadata.api_version == "v2",
@@ -160,7 +160,7 @@ impl Metadata {
 
     /// The version as an OCI tag. Tags cannot contain `+`, so Helm replaces it with `_`.
     #[must_use]
-    pub fn tag(&self) -> String {
+    pub(crate) fn tag(&self) -> String {
         self.version.replace('+', "_")
     }
 
@@ -169,7 +169,7 @@ impl Metadata {
     ///
     /// The chart's own annotations override all of them except the title and the version.
     #[must_use]
-    pub fn annotations(&self, created: Timestamp) -> BTreeMap<String, String> {
+    pub(crate) fn annotations(&self, created: Timestamp) -> BTreeMap<String, String> {
         let authors: Vec<String> = self
             .maintainers
             .iter()

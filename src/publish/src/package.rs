@@ -117,7 +117,7 @@ impl Package {
 
     /// The parsed Chart.yaml.
     #[must_use]
-    pub fn metadata(&self) -> &Metadata {
+    pub(crate) fn metadata(&self) -> &Metadata {
         &self.metadata
     }
 
@@ -135,7 +135,7 @@ impl Package {
 
     /// The modification time of all archive entries.
     #[must_use]
-    pub fn created(&self) -> Timestamp {
+    pub(crate) fn created(&self) -> Timestamp {
         self.created
     }
 }

@@ -247,7 +247,7 @@ impl<'t> Document<'t> {
 
     /// Whether a node is a sequence.
     #[must_use]
-    pub fn is_sequence(&self, id: NodeId) -> bool {
+    pub(crate) fn is_sequence(&self, id: NodeId) -> bool {
         matches!(
             self.node(id).map(|node| &node.content),
             Some(NodeContent::Sequence { .. })

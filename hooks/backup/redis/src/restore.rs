@@ -127,15 +127,8 @@ pub struct RestoreReport {
     pub restored: RestoreCounts,
     /// When the oldest file was saved, if the files record that.
     pub created: Option<Timestamp>,
-    evicted: u64,
-}
-
-impl RestoreReport {
     /// The number of keys that full servers evicted, under their eviction policy, when their `maxmemory` was reset.
-    #[must_use]
-    pub fn evicted(&self) -> u64 {
-        self.evicted
-    }
+    pub evicted: u64,
 }
 
 /// A restore of RDB files into running servers. Start it with [`Restore::run`].

@@ -112,10 +112,10 @@ pub struct RecordingMetadata {
     peak: Option<(i64, u64)>,
     /// The state that the standby of a Redis Cluster needs for a role change.
     #[serde(skip_serializing_if = "is_default")]
-    site: CrossSiteRecordingState,
+    pub site: CrossSiteRecordingState,
     /// For RocketMQ, the index of each broker group's commit log, in the order of `cursors`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    logs: Vec<LogIndex>,
+    pub logs: Vec<LogIndex>,
     /// For a Redis Cluster, the key count of each shard, in the order of `cursors`. Absent in heads
     /// from version 0.5.0 and earlier.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -185,28 +185,6 @@ impl CrossSiteRecordingState {
 }
 
 impl RecordingMetadata {
-    /// The chain's relation to the other site of a Redis Cluster.
-    #[must_use]
-    pub fn site(&self) -> &CrossSiteRecordingState {
-        &self.site
-    }
-
-    /// Mutable access to the site state, for the recorder.
-    pub fn site_mut(&mut self) -> &mut CrossSiteRecordingState {
-        &mut self.site
-    }
-
-    /// The index of each broker group's commit log. Empty for Redis.
-    #[must_use]
-    pub fn logs(&self) -> &[LogIndex] {
-        &self.logs
-    }
-
-    /// Mutable access to the commit log indexes, for the recorder.
-    pub fn logs_mut(&mut self) -> &mut Vec<LogIndex> {
-        &mut self.logs
-    }
-
     /// Records that the log has every write from before `time`, and the key count at that time. A
     /// highest key count from before `cutoff` is too old to keep, and is replaced.
     pub fn confirm(&mut self, time: i64, keys: u64, cutoff: i64) {
@@ -238,17 +216,12 @@ pub struct BaseBackup {
     pub manifest: Manifest,
     /// The earliest time that it can be restored to.
     pub ready: i64,
-    first_segment: u64,
+    /// The segment at which replay starts. Earlier segments have no write that is newer than the
+    /// base's snapshots.
+    pub first_segment: u64,
 }
 
 impl BaseBackup {
-    /// The segment at which replay starts. Earlier segments have no write that is newer than the
-    /// base's snapshots.
-    #[must_use]
-    pub fn first_segment(&self) -> u64 {
-        self.first_segment
-    }
-
     /// Records in a new base backup's manifest its earliest restorable time and the log segment at
     /// which replay starts.
     pub fn mark(contents: &mut BackupContents, ready: i64, first_segment: u64) {

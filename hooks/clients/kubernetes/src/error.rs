@@ -100,7 +100,7 @@ impl Error {
 
     /// The object that the call was about.
     #[must_use]
-    pub fn object(&self) -> &str {
+    pub(crate) fn object(&self) -> &str {
         match self {
             Self::NoConfiguration { .. } | Self::Unusable { .. } => "Kubernetes API",
             Self::Refused { object, .. }

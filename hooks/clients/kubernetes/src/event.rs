@@ -36,7 +36,7 @@ pub enum Reason {
 impl Reason {
     /// The value of the Event's `reason` field.
     #[must_use]
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::OperationStarted => "OperationStarted",
             Self::OperationDone => "OperationDone",
@@ -51,7 +51,7 @@ impl Reason {
 
     /// The Event's type: `Warning` if it needs the user's attention, otherwise `Normal`.
     #[must_use]
-    pub fn kind(self) -> &'static str {
+    pub(crate) fn kind(self) -> &'static str {
         match self {
             Self::OperationStarted | Self::OperationDone | Self::OperationSuperseded => "Normal",
             Self::OperationRefused

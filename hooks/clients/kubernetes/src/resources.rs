@@ -194,7 +194,7 @@ impl<'a, K, E: TransportError> ResourceApi<'a, K, E> {
     }
 
     /// Replaces an object, unless it has changed since it was read.
-    pub async fn replace(self, name: &str, object: &K) -> Result<K, E>
+    pub(crate) async fn replace(self, name: &str, object: &K) -> Result<K, E>
     where
         K: DeserializeOwned + Serialize,
     {
@@ -259,7 +259,7 @@ impl<'a, K, E: TransportError> ResourceApi<'a, K, E> {
     }
 
     /// Deletes an object, and returns whether it existed.
-    pub async fn delete(self, name: &str, options: &DeleteParams) -> Result<bool, E> {
+    pub(crate) async fn delete(self, name: &str, options: &DeleteParams) -> Result<bool, E> {
         let deleted = self.write(name, self.requests.delete(name, options)).await;
         Ok(optional(deleted)?.is_some())
     }

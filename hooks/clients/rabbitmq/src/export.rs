@@ -193,17 +193,6 @@ impl Client {
         Ok(body)
     }
 
-    /// Merges definitions into the cluster, except for those that [`Self::prepare_import`] removes.
-    ///
-    /// # Errors
-    /// When a request fails. The import is not atomic.
-    pub async fn import_definitions(&self, address: &str, definitions: Value) -> Result<(), Error> {
-        let text = definitions.to_string();
-        let mut export = DefinitionsExport::parse(text.as_bytes())?;
-        self.prepare_import(address, &mut export).await?;
-        self.import(address, export).await
-    }
-
     /// Removes the definitions that would expose the cluster, lock the hook out or fail the import.
     /// Returns descriptions of the removals that the user should know about.
     ///

@@ -71,12 +71,6 @@ impl MasterElectionState {
         self.in_sync.iter().chain(&self.not_in_sync)
     }
 
-    /// Whether the broker at `address` is in the in-sync set.
-    #[must_use]
-    pub fn is_in_sync(&self, address: &str) -> bool {
-        self.in_sync.iter().any(|broker| broker.address == address)
-    }
-
     fn read(node: &JsonNode) -> Result<Self, DecodeError> {
         let brokers = |field: &str| {
             let items = node.field(field).items()?;

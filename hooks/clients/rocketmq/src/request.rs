@@ -241,7 +241,7 @@ const PULL_FLAGS: &str = "6";
 impl Request {
     /// The RocketMQ request code.
     #[must_use]
-    pub fn code(&self) -> i32 {
+    pub(crate) fn code(&self) -> i32 {
         match self {
             Self::ClusterInfo => 106,
             Self::TopicList => 206,

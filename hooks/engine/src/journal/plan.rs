@@ -149,7 +149,7 @@ impl Plan {
 
     /// Whether each step can be undone, in plan order.
     #[must_use]
-    pub fn undoable(&self) -> Vec<bool> {
+    pub(crate) fn undoable(&self) -> Vec<bool> {
         self.steps.iter().map(|step| step.undoable).collect()
     }
 }

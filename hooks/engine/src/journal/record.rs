@@ -26,7 +26,7 @@ pub struct TaskRecord {
 
 impl TaskRecord {
     /// All records, by task name.
-    pub fn all(stored: &StoredJournal) -> impl Iterator<Item = (&str, Self)> {
+    pub(crate) fn all(stored: &StoredJournal) -> impl Iterator<Item = (&str, Self)> {
         let entries = stored.data.iter();
         entries.filter_map(|(key, text)| {
             Some((key.strip_prefix(PREFIX)?, serde_json::from_str(text).ok()?))
@@ -41,7 +41,7 @@ impl TaskRecord {
     }
 
     /// Replaces the record of the named task.
-    pub fn write(mut self, stored: &mut StoredJournal, task: &str) {
+    pub(crate) fn write(mut self, stored: &mut StoredJournal, task: &str) {
         self.status = shortened(&self.status);
         stored
             .data

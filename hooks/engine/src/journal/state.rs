@@ -60,7 +60,7 @@ pub enum Event {
 impl Event {
     /// The event that begins a step in a direction.
     #[must_use]
-    pub fn intent(direction: Direction, step: usize) -> Self {
+    pub(crate) fn intent(direction: Direction, step: usize) -> Self {
         match direction {
             Direction::Doing => Self::Started { step },
             Direction::Undoing => Self::UndoStarted { step },
@@ -69,7 +69,7 @@ impl Event {
 
     /// The event that ends a step in a direction.
     #[must_use]
-    pub fn success(direction: Direction, step: usize) -> Self {
+    pub(crate) fn success(direction: Direction, step: usize) -> Self {
         match direction {
             Direction::Doing => Self::Succeeded { step },
             Direction::Undoing => Self::UndoFinished { step },
@@ -78,7 +78,7 @@ impl Event {
 
     /// The event that records a step's failure in a direction.
     #[must_use]
-    pub fn failure(direction: Direction, step: usize, problem: Problem) -> Self {
+    pub(crate) fn failure(direction: Direction, step: usize, problem: Problem) -> Self {
         match direction {
             Direction::Doing => Self::Failed { step, problem },
             Direction::Undoing => Self::UndoFailed { step, problem },
@@ -87,7 +87,7 @@ impl Event {
 
     /// The direction and index of the event's step, if it has one.
     #[must_use]
-    pub fn step(&self) -> Option<(Direction, usize)> {
+    pub(crate) fn step(&self) -> Option<(Direction, usize)> {
         match self {
             Self::Planned { .. } | Self::HandedOver { .. } => None,
             Self::Started { step } | Self::Succeeded { step } | Self::Failed { step, .. } => {
@@ -101,7 +101,7 @@ impl Event {
 
     /// The event's name and its one-based step number, for error messages.
     #[must_use]
-    pub fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         let name = match self {
             Self::Planned { .. } => "Planned",
             Self::Started { .. } => "Started",
@@ -197,7 +197,7 @@ pub enum PlanState {
 impl PlanState {
     /// The number of steps that may have had an effect, in a plan of `total` steps.
     #[must_use]
-    pub fn effective(&self, total: usize) -> usize {
+    pub(crate) fn effective(&self, total: usize) -> usize {
         match *self {
             Self::Absent | Self::Unwound => 0,
             Self::Doing { step, started } | Self::Failed { step, started } => {
@@ -210,7 +210,7 @@ impl PlanState {
 
     /// Whether the plan can be rolled back: every step that may have had an effect can be undone.
     #[must_use]
-    pub fn reversible(&self, undoable: &[bool]) -> bool {
+    pub(crate) fn reversible(&self, undoable: &[bool]) -> bool {
         undoable
             .iter()
             .take(self.effective(undoable.len()))

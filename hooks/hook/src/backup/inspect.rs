@@ -255,7 +255,7 @@ fn has_messages(place: &StoreArguments, store: &Store) -> Result<bool, Failure> 
         return Ok(!ReleaseSettings::read(path)?.is_redis());
     }
     let timeline = RecordingDirectory::beside(store).and_then(|archive| archive.timeline());
-    Ok(timeline.is_ok_and(|it| it.chains.iter().any(|chain| !chain.head.logs().is_empty())))
+    Ok(timeline.is_ok_and(|it| it.chains.iter().any(|chain| !chain.head.logs.is_empty())))
 }
 
 pub(crate) fn drill(selection: &BackupSelection, program: Option<&Path>) -> Result<(), Failure> {

@@ -187,7 +187,7 @@ pub(crate) fn run(arguments: &RecordArguments) -> Result<(), Failure> {
         recorder::RecorderLimits::of(continuous, storage::SPOOL.into(), note)
     } else {
         let mut settings = recorder::RecorderLimits::new(storage::spool_directory(), note);
-        settings.set_write_once(arguments.write_once);
+        settings.is_write_once = arguments.write_once;
         settings
     };
     let brokers: Option<Box<dyn messages::BrokerDiscovery>> = match (&values, arguments.group_size)
@@ -333,8 +333,10 @@ mod tests {
 
     #[test]
     fn the_alerts_read_the_metrics() {
-        let mut status = RecordingStatus::default();
-        status.recoverable = Some(7_000_001);
+        let status = RecordingStatus {
+            recoverable: Some(7_000_001),
+            ..RecordingStatus::default()
+        };
         let text = scrape(&status);
         for (metric, value) in [(RECOVERABLE, 7), (GAP, 0)] {
             assert!(text.contains(&format!("\n{metric} {value}\n")), "{text}");

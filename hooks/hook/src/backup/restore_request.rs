@@ -458,7 +458,7 @@ impl<'a> RestoreRequest<'a> {
             _ => format!("{keys} matching keys"),
         };
         let mut parts = vec![what, format!("{expired} keys had expired")];
-        if let evicted @ 1.. = report.evicted() {
+        if let evicted @ 1.. = report.evicted {
             parts.push(format!(
                 "the target is full, and has since evicted {evicted} keys"
             ));

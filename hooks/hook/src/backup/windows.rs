@@ -23,7 +23,7 @@ const MAX_AGE: i64 = 10 * 60 * 1_000_000;
 pub(crate) fn require_recent(release: &Store) -> Result<(), Problem> {
     let timeline = RecordingDirectory::beside(release)?.timeline()?;
     match timeline.windows().next_back() {
-        Some((chain, (_, end))) if now() - end > MAX_AGE && !chain.head.site().is_standby => {
+        Some((chain, (_, end))) if now() - end > MAX_AGE && !chain.head.site.is_standby => {
             Err(Problem::new(
                 release,
                 format!(
@@ -44,12 +44,7 @@ fn inexact(chain: &LogChain, start: i64) -> impl Iterator<Item = &(i64, i64)> {
 
 /// The number of RocketMQ broker groups.
 fn groups(chain: &LogChain) -> usize {
-    chain
-        .head
-        .logs()
-        .iter()
-        .filter(|log| !log.is_removed)
-        .count()
+    chain.head.logs.iter().filter(|log| !log.is_removed).count()
 }
 
 /// Formats the recovery windows and the gaps between them as a table, newest first. Returns `None`
@@ -67,7 +62,7 @@ pub(crate) fn text(timeline: &RecordingTimeline) -> Option<String> {
                 chain.id.clone(),
                 shown(from),
                 shown(to),
-                match chain.head.logs() {
+                match chain.head.logs.as_slice() {
                     [] => format!("{} keys at the end{late}", chain.head.keys),
                     _ => format!("{} broker groups at the end{late}", groups(chain)),
                 },
@@ -100,7 +95,7 @@ pub(crate) fn add_to(document: &mut Value, timeline: &RecordingTimeline) {
         let inexact: Vec<_> = inexact(chain, from)
             .map(|(from, to)| json!({"from": shown(*from), "to": shown(*to)}))
             .collect();
-        let (unit, count) = match chain.head.logs() {
+        let (unit, count) = match chain.head.logs.as_slice() {
             [] => ("keys", chain.head.keys),
             _ => ("groups", groups(chain) as u64),
         };

@@ -76,7 +76,7 @@ pub struct ServerView {
 impl ServerView {
     /// Whether it lists `node` as a member.
     #[must_use]
-    pub fn lists(&self, node: &str) -> bool {
+    pub(crate) fn lists(&self, node: &str) -> bool {
         self.members.iter().any(|member| member.name == node)
     }
 

@@ -408,7 +408,7 @@ impl DesiredRelease {
 
     /// Builds a shard of `servers` servers, with the pod names that the chart uses.
     #[must_use]
-    pub fn shard(&self, number: u32, servers: u32) -> Shard {
+    pub(crate) fn shard(&self, number: u32, servers: u32) -> Shard {
         let set = self.stateful_set(number);
         let server = |place| {
             let pod = format!("{set}-{place}");
@@ -427,7 +427,7 @@ impl DesiredRelease {
 
     /// The shards that exist according to the StatefulSets, with their current number of servers.
     #[must_use]
-    pub fn standing(&self, sets: &[StatefulSet]) -> Vec<Shard> {
+    pub(crate) fn standing(&self, sets: &[StatefulSet]) -> Vec<Shard> {
         let standing = sets.iter().filter_map(|set| {
             let number = match self.kind {
                 TopologyKind::Cluster => set.labels.get(SHARD_LABEL)?.parse().ok()?,
@@ -443,7 +443,7 @@ impl DesiredRelease {
 
     /// The existing shards that the desired state removes.
     #[must_use]
-    pub fn leaving(&self, sets: &[StatefulSet]) -> Vec<Shard> {
+    pub(crate) fn leaving(&self, sets: &[StatefulSet]) -> Vec<Shard> {
         let mut standing = self.standing(sets);
         standing.retain(|shard| !self.shards.iter().any(|one| one.number == shard.number));
         standing

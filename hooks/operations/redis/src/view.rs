@@ -39,7 +39,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the Kubernetes API did not respond.
-    pub fn stateful_sets(self, cluster: &str) -> Result<&'a [StatefulSet], RequestFailure> {
+    pub(crate) fn stateful_sets(self, cluster: &str) -> Result<&'a [StatefulSet], RequestFailure> {
         match self.seen.answer(&ask_stateful_sets(cluster)) {
             Some(Ok(Answer::Kubernetes(kubernetes::Answer::StatefulSets(sets)))) => Ok(sets),
             Some(Err(unanswered)) => Err(unanswered.clone()),
@@ -51,7 +51,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the Kubernetes API did not respond.
-    pub fn pods(self, cluster: &str) -> Result<&'a [Pod], RequestFailure> {
+    pub(crate) fn pods(self, cluster: &str) -> Result<&'a [Pod], RequestFailure> {
         match self.seen.answer(&ask_pods(cluster)) {
             Some(Ok(Answer::Kubernetes(kubernetes::Answer::Pods(pods)))) => Ok(pods),
             Some(Err(unanswered)) => Err(unanswered.clone()),
@@ -63,7 +63,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the Kubernetes API did not respond.
-    pub fn claims(self, cluster: &str) -> Result<&'a [Pvc], RequestFailure> {
+    pub(crate) fn claims(self, cluster: &str) -> Result<&'a [Pvc], RequestFailure> {
         match self.seen.answer(&ask_claims(cluster)) {
             Some(Ok(Answer::Kubernetes(kubernetes::Answer::Claims(claims)))) => Ok(claims),
             Some(Err(unanswered)) => Err(unanswered.clone()),
@@ -75,7 +75,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the Kubernetes API did not respond.
-    pub fn config_map(self, name: &str) -> Result<Option<&'a ConfigMap>, RequestFailure> {
+    pub(crate) fn config_map(self, name: &str) -> Result<Option<&'a ConfigMap>, RequestFailure> {
         match self.seen.answer(&ask_config_map(name)) {
             Some(Ok(Answer::Kubernetes(kubernetes::Answer::ConfigMap(map)))) => Ok(map.as_ref()),
             Some(Err(unanswered)) => Err(unanswered.clone()),
@@ -107,7 +107,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn nodes(self, server: &Server) -> Result<&'a ClusterNodes, RequestFailure> {
+    pub(crate) fn nodes(self, server: &Server) -> Result<&'a ClusterNodes, RequestFailure> {
         match self.answer(server, Request::Nodes)? {
             redis::Answer::Nodes(nodes) => Ok(nodes),
             _ => Err(another(server)),
@@ -118,7 +118,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn cluster(self, server: &Server) -> Result<&'a InfoFields, RequestFailure> {
+    pub(crate) fn cluster(self, server: &Server) -> Result<&'a InfoFields, RequestFailure> {
         match self.answer(server, Request::Cluster)? {
             redis::Answer::Information(information) => Ok(information),
             _ => Err(another(server)),
@@ -129,7 +129,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn replication(self, server: &Server) -> Result<&'a InfoFields, RequestFailure> {
+    pub(crate) fn replication(self, server: &Server) -> Result<&'a InfoFields, RequestFailure> {
         self.section(server, REPLICATION)
     }
 
@@ -137,7 +137,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn program(self, server: &Server) -> Result<&'a InfoFields, RequestFailure> {
+    pub(crate) fn program(self, server: &Server) -> Result<&'a InfoFields, RequestFailure> {
         self.section(server, SERVER)
     }
 
@@ -145,7 +145,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn memory(self, server: &Server) -> Result<&'a InfoFields, RequestFailure> {
+    pub(crate) fn memory(self, server: &Server) -> Result<&'a InfoFields, RequestFailure> {
         self.section(server, MEMORY)
     }
 
@@ -202,7 +202,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn configuration(
+    pub(crate) fn configuration(
         self,
         server: &Server,
         names: &[String],
@@ -217,7 +217,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn passwords(
+    pub(crate) fn passwords(
         self,
         server: &Server,
         holder: &PasswordHolder,
@@ -232,7 +232,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if there is no quorum, or if the Sentinel did not respond.
-    pub fn quorum(self, sentinel: &Server, master: &str) -> Result<(), RequestFailure> {
+    pub(crate) fn quorum(self, sentinel: &Server, master: &str) -> Result<(), RequestFailure> {
         self.answer(sentinel, Request::Quorum(master.to_owned()))?;
         Ok(())
     }
@@ -241,7 +241,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn replicas(
+    pub(crate) fn replicas(
         self,
         sentinel: &Server,
         master: &str,
@@ -256,7 +256,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn keys(self, server: &Server) -> Result<u64, RequestFailure> {
+    pub(crate) fn keys(self, server: &Server) -> Result<u64, RequestFailure> {
         match self.answer(server, Request::Keys)? {
             redis::Answer::Keys(keys) => Ok(*keys),
             _ => Err(another(server)),
@@ -498,7 +498,7 @@ impl<'a> ServerClusterView<'a> {
 
 impl<'a> ClusterTopology<'a> {
     /// All servers, shard by shard.
-    pub fn servers(&self) -> impl Iterator<Item = ServerClusterView<'a>> + '_ {
+    pub(crate) fn servers(&self) -> impl Iterator<Item = ServerClusterView<'a>> + '_ {
         self.shards.iter().flat_map(|shard| self.of(shard))
     }
 
@@ -509,7 +509,10 @@ impl<'a> ClusterTopology<'a> {
     }
 
     /// The servers of a shard.
-    pub fn of<'b>(&'b self, shard: &'a Shard) -> impl Iterator<Item = ServerClusterView<'a>> + 'b {
+    pub(crate) fn of<'b>(
+        &'b self,
+        shard: &'a Shard,
+    ) -> impl Iterator<Item = ServerClusterView<'a>> + 'b {
         shard.servers.iter().filter_map(|server| {
             let nodes = self.servers.get(server.address.as_str())?;
             Some(ServerClusterView { server, nodes })

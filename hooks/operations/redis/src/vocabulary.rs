@@ -59,7 +59,7 @@ impl Command {
 
     /// Creates a command for the server at `address`.
     #[must_use]
-    pub fn redis(address: &str, request: redis::Request) -> Self {
+    pub(crate) fn redis(address: &str, request: redis::Request) -> Self {
         Self::Redis {
             address: address.to_owned(),
             request,

@@ -39,7 +39,7 @@ pub struct DesiredStorage {
 impl DesiredStorage {
     /// Reads a component's `storage` values.
     #[must_use]
-    pub fn of(storage: &Storage) -> Self {
+    pub(crate) fn of(storage: &Storage) -> Self {
         Self {
             mode: storage.mode,
             mebibytes: storage.size.mebibytes(),

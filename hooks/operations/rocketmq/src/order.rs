@@ -10,7 +10,7 @@ impl OrderedTopicQueueList {
     /// Parses a queue list such as `broker-0:8;broker-1:8`. Malformed elements are skipped, because
     /// producers cannot read them either.
     #[must_use]
-    pub fn parse(text: &str) -> Self {
+    pub(crate) fn parse(text: &str) -> Self {
         let groups = text.split(';').filter_map(|part| {
             let (name, queues) = part.split_once(':')?;
             Some((name.to_owned(), queues.parse().ok()?))
@@ -20,7 +20,7 @@ impl OrderedTopicQueueList {
 
     /// The queue count of a broker group, if the list names that group.
     #[must_use]
-    pub fn queues(&self, group: &str) -> Option<u32> {
+    pub(crate) fn queues(&self, group: &str) -> Option<u32> {
         self.0
             .iter()
             .find_map(|(name, queues)| (name == group).then_some(*queues))
@@ -28,12 +28,12 @@ impl OrderedTopicQueueList {
 
     /// The largest queue count of any group.
     #[must_use]
-    pub fn largest(&self) -> Option<u32> {
+    pub(crate) fn largest(&self) -> Option<u32> {
         self.0.iter().map(|(_, queues)| *queues).max()
     }
 
     /// Sets the queue count of a group. A new group goes last.
-    pub fn set(&mut self, group: &str, queues: u32) {
+    pub(crate) fn set(&mut self, group: &str, queues: u32) {
         match self.0.iter_mut().find(|(name, _)| name == group) {
             Some((_, current)) => *current = queues,
             None => self.0.push((group.to_owned(), queues)),

@@ -59,7 +59,7 @@ pub enum ServerKind {
 impl UnresponsivePod {
     /// A probe query that the server responds to if it is serving.
     #[must_use]
-    pub fn query(&self) -> Query {
+    pub(crate) fn query(&self) -> Query {
         let request = match self.server {
             ServerKind::NameServer => Request::ClusterInfo,
             ServerKind::Broker => Request::BrokerConfiguration,

@@ -38,7 +38,7 @@ pub struct PlanContext {
 impl PlanContext {
     /// The context with all of a release's brokers and its desired name servers.
     #[must_use]
-    pub fn of(desired: &DesiredRelease, kept_name_servers: Vec<String>) -> Self {
+    pub(crate) fn of(desired: &DesiredRelease, kept_name_servers: Vec<String>) -> Self {
         Self {
             cluster: desired.full_name.clone(),
             brokers: desired.lasting_brokers(),

@@ -162,7 +162,7 @@ impl<'a> ObservationReader<'a> {
 
     /// The queries in `wanted` that have not been sent yet.
     #[must_use]
-    pub fn unasked(self, wanted: Vec<Query>) -> Vec<Query> {
+    pub(crate) fn unasked(self, wanted: Vec<Query>) -> Vec<Query> {
         self.seen.unasked(wanted)
     }
 
@@ -234,7 +234,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn pods(self, cluster: &str) -> Result<&'a [kubernetes::Pod], RequestFailure> {
+    pub(crate) fn pods(self, cluster: &str) -> Result<&'a [kubernetes::Pod], RequestFailure> {
         let query = ask_pods(cluster);
         match self.kubernetes(&query)? {
             kubernetes::Answer::Pods(pods) => Ok(pods),
@@ -272,7 +272,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn claims(self, cluster: &str) -> Result<&'a [kubernetes::Pvc], RequestFailure> {
+    pub(crate) fn claims(self, cluster: &str) -> Result<&'a [kubernetes::Pvc], RequestFailure> {
         let query = ask_claims(cluster);
         match self.kubernetes(&query)? {
             kubernetes::Answer::Claims(claims) => Ok(claims),
@@ -284,7 +284,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn inventory(self, cluster: &str) -> Result<&'a ReleaseInventory, RequestFailure> {
+    pub(crate) fn inventory(self, cluster: &str) -> Result<&'a ReleaseInventory, RequestFailure> {
         let query = ask_inventory(cluster);
         match self.answer(&query)? {
             Answer::Inventory(inventory) => Ok(inventory),
@@ -303,7 +303,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn config_map(
+    pub(crate) fn config_map(
         self,
         name: &str,
     ) -> Result<Option<&'a kubernetes::ConfigMap>, RequestFailure> {
@@ -349,7 +349,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn topics(self, name_server: &str) -> Result<&'a BTreeSet<String>, RequestFailure> {
+    pub(crate) fn topics(self, name_server: &str) -> Result<&'a BTreeSet<String>, RequestFailure> {
         self.reply(name_server, Request::TopicList, payload!(Topics))
     }
 
@@ -373,7 +373,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn key_values(
+    pub(crate) fn key_values(
         self,
         name_server: &str,
         namespace: &str,
@@ -404,7 +404,10 @@ impl<'a> ObservationReader<'a> {
     /// The IDs that these brokers report, by address. Omits brokers that do not respond or have no
     /// ID yet.
     #[must_use]
-    pub fn ids<'b>(self, brokers: impl Iterator<Item = &'b Broker>) -> BTreeMap<String, i64> {
+    pub(crate) fn ids<'b>(
+        self,
+        brokers: impl Iterator<Item = &'b Broker>,
+    ) -> BTreeMap<String, i64> {
         let known = brokers.filter_map(|broker| {
             let id = self.settings(&broker.address).ok()?.id()?;
             (id >= 0).then(|| (broker.address.clone(), id))
@@ -444,7 +447,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When there is no leader, or the leader does not know the group.
-    pub fn election<'b>(
+    pub(crate) fn election<'b>(
         self,
         controllers: &'b [String],
         group: &str,
@@ -462,7 +465,7 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When there is no response, or it lacks the offset.
-    pub fn log_end(self, broker: &str) -> Result<i64, RequestFailure> {
+    pub(crate) fn log_end(self, broker: &str) -> Result<i64, RequestFailure> {
         let asked = log_end_request(self.settings(broker)?.version);
         let end = if asked == Request::ReplicationStatus {
             self.reply(broker, asked, payload!(ReplicationStatus))?
@@ -508,7 +511,10 @@ impl<'a> ObservationReader<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn topic_table(self, broker: &str) -> Result<&'a TopicConfigurations, RequestFailure> {
+    pub(crate) fn topic_table(
+        self,
+        broker: &str,
+    ) -> Result<&'a TopicConfigurations, RequestFailure> {
         self.reply(
             broker,
             Request::TopicConfigurations,

@@ -80,7 +80,7 @@ pub enum Query {
 impl Query {
     /// The command's name, including its subcommand.
     #[must_use]
-    pub fn command(&self) -> &'static str {
+    pub(crate) fn command(&self) -> &'static str {
         match self {
             Self::Information => "INFO",
             Self::Nodes => "CLUSTER NODES",

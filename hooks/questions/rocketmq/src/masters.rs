@@ -157,7 +157,10 @@ impl Master<'_> {
     }
 
     /// The messages that a request returns.
-    pub async fn messages(&self, request: MessageRequest) -> Result<Vec<StoredMessage>, Problem> {
+    pub(crate) async fn messages(
+        &self,
+        request: MessageRequest,
+    ) -> Result<Vec<StoredMessage>, Problem> {
         match self.call_for_messages(request).await? {
             MessageReply::Messages(messages) => Ok(messages),
             _ => Err(mismatched_response(&self.name)),
@@ -165,7 +168,7 @@ impl Master<'_> {
     }
 
     /// Looks up a key in the broker's index, within a range of store times. Also returns whether more messages may match.
-    pub async fn lookup(
+    pub(crate) async fn lookup(
         &self,
         topic: &str,
         key: &str,
@@ -293,7 +296,7 @@ impl Master<'_> {
     }
 
     /// Reads the first `limit` messages in an offset range of a queue, and passes each to `take`.
-    pub async fn read(
+    pub(crate) async fn read(
         &self,
         topic: &str,
         queue: u32,

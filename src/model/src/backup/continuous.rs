@@ -31,31 +31,17 @@ pub struct ContinuousBackupSettings {
     #[schemars(title = "Upload interval", range(min = 3, max = 30))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-unit" = "s", "x-title-zh" = "上传间隔", "x-help-zh" = "上传新写入的间隔，向上取整为 3 的倍数。间隔越长，请求越少，但站点故障时丢失的数据越多。Redis Cluster 最多使用 15。", "x-mutability" = "online", "x-since" = "0.6.0", "x-level" = "expert"))]
     #[serde(default = "default_interval")]
-    pub(crate) interval_seconds: u32,
+    pub interval_seconds: u32,
     /// Never overwrite an object, for a bucket with versioning or a lock. A change starts a new window. Version 0.5.0 cannot read such a
     /// recording, so upgrade a standby first.
     #[schemars(title = "Write objects once")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "对象只写一次", "x-help-zh" = "从不覆盖对象，适用于启用了版本控制或锁定的存储桶。修改后会开始新的恢复窗口。0.5.0 版本无法读取此类记录，请先升级备站点。", "x-mutability" = "online", "x-since" = "0.6.0", "x-level" = "expert"))]
     #[serde(default)]
-    pub(crate) write_once: bool,
+    pub write_once: bool,
 }
 
 fn default_interval() -> u32 {
     3
-}
-
-impl ContinuousBackupSettings {
-    /// The interval in seconds at which the continuous backup uploads new writes (`intervalSeconds`).
-    #[must_use]
-    pub fn interval_seconds(&self) -> u32 {
-        self.interval_seconds
-    }
-
-    /// Whether the continuous backup must never overwrite an object, as a bucket with versioning or a lock requires (`writeOnce`).
-    #[must_use]
-    pub fn is_write_once(&self) -> bool {
-        self.write_once
-    }
 }
 
 impl Default for ContinuousBackupSettings {

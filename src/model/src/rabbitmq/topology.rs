@@ -234,20 +234,7 @@ pub enum PolicyTarget {
     Streams,
 }
 
-impl PolicyTarget {
-    /// The name that the values and RabbitMQ use.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::All => "all",
-            Self::Exchanges => "exchanges",
-            Self::Queues => "queues",
-            Self::ClassicQueues => "classic_queues",
-            Self::QuorumQueues => "quorum_queues",
-            Self::Streams => "streams",
-        }
-    }
-}
+impl PolicyTarget {}
 
 /// A policy.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -555,7 +542,7 @@ pub enum AckMode {
 impl AckMode {
     /// The name that the values and RabbitMQ use.
     #[must_use]
-    pub const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::OnConfirm => "on-confirm",
             Self::OnPublish => "on-publish",

@@ -71,25 +71,6 @@ versions! {
 }
 
 impl Version {
-    /// The versions that midships 0.1 supported. Adding one would change this public array's type, so newer versions are only in
-    /// [`Self::SUPPORTED`].
-    pub const ALL: [Self; 14] = [
-        Self::Redis5_0,
-        Self::Redis6_0,
-        Self::Redis6_2,
-        Self::Redis7_0,
-        Self::Redis7_2,
-        Self::Redis7_4,
-        Self::Redis8_0,
-        Self::Redis8_2,
-        Self::Redis8_4,
-        Self::Redis8_6,
-        Self::Redis8_8,
-        Self::Redis8_10,
-        Self::Valkey8_1,
-        Self::Valkey9_1,
-    ];
-
     /// The version that forms preselect. The chart default stays older, because changing it would upgrade existing data irreversibly.
     pub const RECOMMENDED: Self = Self::Redis8_8;
 
@@ -204,7 +185,7 @@ impl Version {
 
     /// Whether the AOF is a directory of several files. Older servers ignore that directory, and would start with no data.
     #[must_use]
-    pub const fn has_append_only_directory(self) -> bool {
+    pub(crate) const fn has_append_only_directory(self) -> bool {
         self.has_lazy_flushes() && !matches!(self, Self::Redis6_2)
     }
 
@@ -248,7 +229,7 @@ impl Version {
 
     /// Whether this version can load RDB snapshots from `writer`.
     #[must_use]
-    pub const fn reads_snapshots_of(self, writer: Self) -> bool {
+    pub(crate) const fn reads_snapshots_of(self, writer: Self) -> bool {
         let (own, other) = (self.snapshot_format(), writer.snapshot_format());
         let is_of_redis = other >= FIRST_OF_REDIS && other < FIRST_OF_VALKEY;
         other <= own && !(own >= FIRST_OF_VALKEY && is_of_redis)

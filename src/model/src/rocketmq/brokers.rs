@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::configuration::configuration_schema;
-use super::constants::{DRAIN_LOOK_SECONDS, DRAIN_MARGIN_SECONDS, SHUTDOWN_SECONDS};
+use super::constants::DRAIN_MARGIN_SECONDS;
 use super::heap::two_fifths_unless_set;
 use super::{jvm, settings};
 use crate::fields::configuration::ConfigurationValue;
@@ -208,14 +208,8 @@ impl Brokers {
 
     /// The seconds that a drained broker waits, so that every producer has refreshed its routes and stopped sending to it.
     #[must_use]
-    pub fn drain_seconds(&self) -> u32 {
+    pub(crate) fn drain_seconds(&self) -> u32 {
         self.client_route_refresh_seconds + DRAIN_MARGIN_SECONDS
-    }
-
-    /// The seconds allowed for a broker to stop, including its drain.
-    #[must_use]
-    pub fn stop_seconds(&self) -> u32 {
-        self.drain_seconds() + DRAIN_LOOK_SECONDS + SHUTDOWN_SECONDS
     }
 }
 

@@ -55,7 +55,7 @@ pub fn full_name(release: &str) -> String {
 impl ReleaseObjectNames {
     /// The names of a release.
     #[must_use]
-    pub fn new(release: &str, namespace: &str, cluster_domain: &str) -> Self {
+    pub(crate) fn new(release: &str, namespace: &str, cluster_domain: &str) -> Self {
         Self {
             full_name: full_name(release),
             namespace: namespace.to_owned(),
@@ -65,7 +65,7 @@ impl ReleaseObjectNames {
 
     /// The `StatefulSet` and the headless Service of the name servers.
     #[must_use]
-    pub fn name_servers(&self) -> String {
+    pub(crate) fn name_servers(&self) -> String {
         format!("{}-name-server", self.full_name)
     }
 
@@ -83,7 +83,7 @@ impl ReleaseObjectNames {
 
     /// The `StatefulSet` of a broker.
     #[must_use]
-    pub fn broker(&self, group: u32, role: BrokerRole) -> String {
+    pub(crate) fn broker(&self, group: u32, role: BrokerRole) -> String {
         match role {
             BrokerRole::Master => format!("{}-{group}-master", self.brokers()),
             BrokerRole::Replica(number) => format!("{}-{group}-replica-{number}", self.brokers()),
@@ -99,7 +99,7 @@ impl ReleaseObjectNames {
 
     /// The `StatefulSet` and the headless Service of the controllers.
     #[must_use]
-    pub fn controllers(&self) -> String {
+    pub(crate) fn controllers(&self) -> String {
         format!("{}-controller", self.full_name)
     }
 
@@ -123,7 +123,7 @@ impl ReleaseObjectNames {
 
     /// The DNS name of a pod behind a headless Service.
     #[must_use]
-    pub fn host(&self, pod: &str, service: &str) -> String {
+    pub(crate) fn host(&self, pod: &str, service: &str) -> String {
         format!(
             "{pod}.{service}.{}.svc.{}",
             self.namespace, self.cluster_domain

@@ -374,12 +374,6 @@ impl Default for Values {
 }
 
 impl TransferEndpoint {
-    /// Whether neither a release nor a cluster is set.
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        self.release.is_empty() && self.cluster.is_empty()
-    }
-
     /// The object names of the release, or `None` if no release is set.
     #[must_use]
     pub fn names(&self, own_namespace: &str, cluster_domain: &str) -> Option<ReleaseObjectNames> {

@@ -28,7 +28,7 @@ pub struct Violation {
 impl Violation {
     /// A violation at a path.
     #[must_use]
-    pub fn new(path: impl Into<String>, found: impl fmt::Display) -> Self {
+    pub(crate) fn new(path: impl Into<String>, found: impl fmt::Display) -> Self {
         Self {
             path: path.into(),
             found: found.to_string(),
@@ -38,7 +38,7 @@ impl Violation {
 
     /// Adds the path of another field that contributes to the violation.
     #[must_use]
-    pub fn because(mut self, path: impl Into<String>) -> Self {
+    pub(crate) fn because(mut self, path: impl Into<String>) -> Self {
         self.because.push(path.into());
         self
     }

@@ -85,7 +85,7 @@ impl Destination {
 
     /// The registry's `HOST[:PORT]`.
     #[must_use]
-    pub fn registry(&self) -> &str {
+    pub(crate) fn registry(&self) -> &str {
         &self.registry
     }
 

@@ -55,7 +55,7 @@ pub(super) fn run(session: &RecorderSession) {
         }
         let changed = state
             .head
-            .logs()
+            .logs
             .iter()
             .map(|log| log.since)
             .max()
@@ -185,7 +185,7 @@ fn list_groups(session: &RecorderSession) -> Option<(BaseBackupDocument, u64)> {
     let mut first_segment = state.head.segments;
     for (group, log) in groups
         .iter()
-        .zip(state.head.logs_mut())
+        .zip(&mut state.head.logs)
         .filter(|(_, log)| !log.is_removed)
     {
         let (sampled, sample) = locked(&group.sample).clone()?;

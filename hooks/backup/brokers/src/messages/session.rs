@@ -70,7 +70,7 @@ fn restart_log_copy(state: &mut QueueState, group: usize) {
         since: state.head.last_frame,
         ..LogIndex::default()
     };
-    (state.head.logs_mut()[group], state.head.cursors[group]) = (log, StreamPosition::default());
+    (state.head.logs[group], state.head.cursors[group]) = (log, StreamPosition::default());
 }
 
 impl RecorderSession<'_> {
@@ -136,7 +136,7 @@ impl RecorderSession<'_> {
         for number in 0..count.max(state.head.cursors.len()) {
             if number == state.head.cursors.len() {
                 state.head.cursors.push(StreamPosition::default());
-                state.head.logs_mut().push(LogIndex::default());
+                state.head.logs.push(LogIndex::default());
                 restart_log_copy(state, number);
             }
             if number == groups.len() {
@@ -151,7 +151,7 @@ impl RecorderSession<'_> {
                 groups.push(group.clone());
                 start(group);
             }
-            match (state.head.logs()[number].is_removed, number < count) {
+            match (state.head.logs[number].is_removed, number < count) {
                 (true, true) => restart_log_copy(state, number),
                 (false, false) => {
                     MasterSample {
@@ -160,7 +160,7 @@ impl RecorderSession<'_> {
                     }
                     .push(state, number);
                     let time = state.head.last_frame;
-                    let log = &mut state.head.logs_mut()[number];
+                    let log = &mut state.head.logs[number];
                     (log.is_removed, log.since) = (true, time);
                     locked(&groups[number].tap.link).source = None;
                     locked(&groups[number].unverified).clear();
@@ -277,7 +277,7 @@ impl RecorderSession<'_> {
             .unwrap_or(0)
             .saturating_mul(1_000);
         let was_unused =
-            (cursor.id.is_empty() || had_only_tests) && head.logs()[number].since < head.through;
+            (cursor.id.is_empty() || had_only_tests) && head.logs[number].since < head.through;
         let is_restored = was_unused && (1..head.through - SKEW).contains(&stored);
         Ok(is_restored.then_some(RESTORED).or(has_lost.then_some(LOST)))
     }
@@ -301,7 +301,7 @@ impl RecorderSession<'_> {
             return;
         };
         let state = &mut *self.writer.queue.state();
-        let marks = &state.head.logs()[number].marks;
+        let marks = &state.head.logs[number].marks;
         if let Some((_, first)) = marks
             .iter()
             .rfind(|(offset, _)| *offset <= start)
@@ -318,7 +318,7 @@ impl RecorderSession<'_> {
             restart_log_copy(state, number);
         }
         let segment = state.head.segments;
-        state.head.logs_mut()[number].marks = vec![(start, segment)];
+        state.head.logs[number].marks = vec![(start, segment)];
         state.head.cursors[number].offset = start;
     }
 
@@ -334,7 +334,7 @@ impl RecorderSession<'_> {
         let state = self.writer.queue.state();
         let (cursor, has_started) = (
             state.head.cursors[number].clone(),
-            !state.head.logs()[number].marks.is_empty(),
+            !state.head.logs[number].marks.is_empty(),
         );
         drop(state);
         let from = MessageFingerprint(cursor.id)

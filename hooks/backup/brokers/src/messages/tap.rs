@@ -73,7 +73,7 @@ impl CommitLogRecorder {
 
     fn place(&self, state: &QueueState) -> AppendPosition {
         AppendPosition {
-            since: state.head.logs()[self.group].since,
+            since: state.head.logs[self.group].since,
             offset: state.head.cursors[self.group].offset,
         }
     }
@@ -188,7 +188,7 @@ impl CommitLogRecorder {
             return false;
         }
         let segment = state.head.segments;
-        let marks = &mut state.head.logs_mut()[self.group].marks;
+        let marks = &mut state.head.logs[self.group].marks;
         if marks
             .last()
             .is_some_and(|(offset, _)| place.offset >= offset + MARK_DISTANCE)

@@ -68,7 +68,7 @@ impl SegmentBuffer {
 
     /// The total size of its frames in bytes, including their headers.
     #[must_use]
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.bytes
     }
 

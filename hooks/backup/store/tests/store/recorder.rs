@@ -51,7 +51,7 @@ impl RecorderHost for Process {
 fn record(store: &Store, is_write_once: bool, work: impl Fn(&TaskHandle, &LogChainWriter) + Sync) {
     let mut settings = RecorderLimits::new(std::env::temp_dir(), |_| ());
     settings.tick = Duration::from_millis(50);
-    settings.set_write_once(is_write_once);
+    settings.is_write_once = is_write_once;
     let is_stopping = Arc::<AtomicBool>::default();
     let reporter = StatusReporter::new(Process {
         settings,

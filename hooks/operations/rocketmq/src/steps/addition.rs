@@ -64,7 +64,7 @@ pub enum ScaleOutStepKind {
 impl ScaleOutStepKind {
     /// The name of the condition.
     #[must_use]
-    pub fn name(&self) -> String {
+    pub(crate) fn name(&self) -> String {
         match self {
             Self::GroupsMarked(_) => "groups_marked".to_owned(),
             Self::SubscriptionGroupsCopied(group) => format!("subscription_groups_copied/{group}"),

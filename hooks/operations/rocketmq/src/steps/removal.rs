@@ -86,7 +86,7 @@ pub enum ScaleInStepKind {
 impl ScaleInStepKind {
     /// The name of the condition.
     #[must_use]
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::OrderConfigurationShortened => "order_configuration_shortened",
             Self::MastersClosed => "masters_closed",

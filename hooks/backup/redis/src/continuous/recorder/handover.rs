@@ -50,7 +50,7 @@ pub(super) fn wait_while_standby(control: &TaskHandle, reporter: &RecorderStatus
                     || (was_standby && found.iter().all(Server::is_fed))
                 {
                     publish(reporter, &presence, &mut published)?;
-                    reporter.update(|status| status.handover_mut().announced = record.intent);
+                    reporter.update(|status| status.handover.announced = record.intent);
                 }
                 if is_standby && !is_marked && !presence.is_promoted {
                     mark_chain_demoted(control, reporter)?;
@@ -63,7 +63,7 @@ pub(super) fn wait_while_standby(control: &TaskHandle, reporter: &RecorderStatus
         std::thread::sleep(if is_marked { POLL / 2 } else { POLL / 4 });
     }
     if has_rested {
-        reporter.update(|status| *status.handover_mut() = RoleChangeProgress::default());
+        reporter.update(|status| status.handover = RoleChangeProgress::default());
         reporter.outcome("handover", &Ok(()));
     }
     has_rested
@@ -85,7 +85,7 @@ fn publish(
         *last = None;
         let archive = RecordingDirectory::beside(&reporter.destination()?.store)?;
         match reporter.settings() {
-            settings if settings.is_write_once() => {
+            settings if settings.is_write_once => {
                 archive.append_presence(presence, settings.retention)?;
             }
             _ => archive.write_presence(presence)?,
@@ -107,8 +107,8 @@ fn mark_chain_demoted(control: &TaskHandle, reporter: &RecorderStatusReporter) -
     else {
         return Ok(());
     };
-    if !chain.head.site().is_standby {
-        chain.head.site_mut().is_standby = true;
+    if !chain.head.site.is_standby {
+        chain.head.site.is_standby = true;
         BECAME_STANDBY.clone_into(&mut chain.head.ended);
         // On write-once storage, the recording's state (its head) can only be updated by appending
         // a segment, so append an empty one.
@@ -119,7 +119,7 @@ fn mark_chain_demoted(control: &TaskHandle, reporter: &RecorderStatusReporter) -
         chain.head.segments += 1;
         chain.append(control, &destination.encoding, &empty, &chain.head)?;
     }
-    let sealed = chain.head.site().is_complete().then_some(chain.id);
-    reporter.update(|status| status.handover_mut().sealed = sealed);
+    let sealed = chain.head.site.is_complete().then_some(chain.id);
+    reporter.update(|status| status.handover.sealed = sealed);
     Ok(())
 }

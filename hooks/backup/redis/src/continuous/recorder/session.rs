@@ -90,7 +90,7 @@ impl<'a> ReplicationSession<'a> {
         }
         let mut head = RecordingMetadata::default();
         (head.installation, head.cursors) = (installation, shards.iter().map(cursor).collect());
-        head.site_mut().origin = reporter.site.origin();
+        head.site.origin = reporter.site.origin();
         let writer = LogChainWriter::begin(reporter, head)?;
         Ok(Self { reporter, writer })
     }
@@ -123,12 +123,12 @@ impl<'a> ReplicationSession<'a> {
             self.writer.queue.state().end(BECAME_STANDBY);
             return Ok(false);
         }
-        let fence = self.writer.queue.state().head.site().fence;
+        let fence = self.writer.queue.state().head.site.fence;
         if found
             .iter()
             .any(|server| server.own_slots().is_some() && server.fence() != fence)
         {
-            self.writer.queue.state().head.site_mut().fence = None;
+            self.writer.queue.state().head.site.fence = None;
         }
         backlogs::adjust(self.reporter, &servers, &found);
         let is_known = |slots: String| {
@@ -188,7 +188,7 @@ impl<'a> ReplicationSession<'a> {
         let keys: Vec<_> = shards.iter().map(Shard::keys).collect();
         state.head.confirm_shards(time, &keys, cutoff);
         let fence = shards.first().and_then(|shard| shard.head.fence());
-        state.head.site_mut().fence =
+        state.head.site.fence =
             fence.filter(|_| shards.iter().all(|shard| shard.head.fence() == fence));
         Ok(true)
     }

@@ -29,7 +29,7 @@ pub(super) struct SelectedRecording<'a> {
 /// The latest time that a standby may apply. The last writes before a demotion can arrive after the
 /// recording's last confirmed time (`through`).
 pub(super) fn end(chain: &LogChain) -> i64 {
-    if chain.head.site().is_complete() {
+    if chain.head.site.is_complete() {
         chain.head.through.max(chain.head.last_frame)
     } else {
         chain.head.through
@@ -132,7 +132,7 @@ fn check(seen: &StandbyObservation, chain: &LogChain, base: &BaseBackup) -> Base
             .flat_map(|it| &it.data)
             .any(|it| it.size.keys > 0);
     let handover = seen.record.handover.as_ref().filter(|_| held.is_none());
-    let origin = &chain.head.site().origin;
+    let origin = &chain.head.site.origin;
     let continues = !origin.is_empty()
         && (handover.is_some_and(|it| it.chain == *origin)
             || seen.streams().any(|it| it.chain == *origin));

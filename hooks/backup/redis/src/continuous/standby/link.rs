@@ -220,7 +220,7 @@ impl<'a> ReplicationLinkSession<'a> {
     /// it consistent are verified, and the coordinator has allowed it.
     fn load(&mut self, chain: &LogChain, id: &str, base: &BaseBackup) -> Result<()> {
         let (identities, name) = (self.shared.identities(), &base.manifest.id);
-        for number in base.first_segment()..chain.head.segments {
+        for number in base.first_segment..chain.head.segments {
             let segment = self.shared.log.segment(chain, &identities, number)?;
             if segment
                 .frames()
@@ -334,7 +334,7 @@ impl<'a> ReplicationLinkSession<'a> {
                 &identities,
                 shard,
                 cursor.settled,
-                base.first_segment(),
+                base.first_segment,
             )?;
             (cursor.segment, cursor.time) = (Some(segment), time.unwrap_or(0));
         }

@@ -57,7 +57,7 @@ pub(super) fn of(
         .rfind(|it| it.window().is_some())
         .map(|it| end(it));
     status.is_primary_demoted =
-        newest.is_some_and(|it| it.head.site().is_complete() && it.id == status.chain);
+        newest.is_some_and(|it| it.head.site.is_complete() && it.id == status.chain);
     status.awaits_promotion = seen.record.handover.is_some()
         && status.chain.is_empty()
         && !is_blind
@@ -279,7 +279,7 @@ fn ended(seen: &StandbyObservation, chain: &LogChain) -> Option<StandbyProblem> 
         .iter()
         .rfind(|it| it.window().is_some())?;
     let time = shown(end(last));
-    if newest.head.site().is_standby {
+    if newest.head.site.is_standby {
         let why =
             format!("the other site became a standby at {time}, so neither site accepts writes");
         Some(interrupted(

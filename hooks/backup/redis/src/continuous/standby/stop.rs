@@ -176,7 +176,7 @@ fn check_demoted(
     let recording = seen.recording;
     let newest = recording.chains.last();
     let is_whole = |chain: &LogChain| {
-        newest.is_some_and(|it| it.id == chain.id) && chain.head.site().is_complete()
+        newest.is_some_and(|it| it.id == chain.id) && chain.head.site.is_complete()
     };
     let following = match choice.chain {
         // If a newer recording could not be checked or was rejected, the caller waits or refuses
@@ -195,7 +195,7 @@ fn check_demoted(
         None => other_site::check_promotion(
             seen.record,
             recording.presence.as_ref(),
-            newest.is_some_and(|it| !it.head.site().is_standby),
+            newest.is_some_and(|it| !it.head.site.is_standby),
             following,
             seen.now,
         ),
@@ -259,7 +259,7 @@ fn complete_at_goal(
     {
         stopped.offsets = all.iter().map(|it| it.offset).collect();
         stopped.chain.clone_from(&chain.id);
-        stopped.is_complete = chain.head.site().is_complete() && choice.goal == end(chain);
+        stopped.is_complete = chain.head.site.is_complete() && choice.goal == end(chain);
         stopped.is_final = true;
     }
 }

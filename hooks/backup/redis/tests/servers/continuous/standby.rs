@@ -287,7 +287,7 @@ fn the_recorder_reports_a_fence_only_while_every_master_has_it() {
 #[test]
 #[ignore = "needs redis-server"]
 fn a_write_once_recording_is_followed_across_chains() {
-    let mut pair = Pair::recorded_with(2, 1, Duration::ZERO, |it| it.set_write_once(true));
+    let mut pair = Pair::recorded_with(2, 1, Duration::ZERO, |it| it.is_write_once = true);
     pair.resume();
     // Moving these slots keeps the order of the shards.
     for slot in [8191, 8190] {
@@ -303,14 +303,14 @@ fn a_write_once_recording_is_followed_across_chains() {
 fn a_demotion_is_marked_in_both_formats() {
     for is_write_once in [false, true] {
         let server = Server::start("");
-        let recorder = Recorder::start(&[&server], |it| it.set_write_once(is_write_once));
+        let recorder = Recorder::start(&[&server], |it| it.is_write_once = is_write_once);
         server.run("SET key value");
         recorder.settle();
         server.run(&format!("REPLICAOF ..-feeder {FEEDER_PORT}"));
         until(|| {
             recorder.recording().timeline().chains[0]
                 .head
-                .site()
+                .site
                 .is_standby
         });
         let restored = recorder.restored(&recorder.end()).unwrap();

@@ -38,7 +38,8 @@ pub struct RecorderLimits {
     pub log: fn(&str),
     /// The ticks between segments while there are writes.
     pub(super) interval_ticks: u32,
-    is_write_once: bool,
+    /// Whether no object may be written twice.
+    pub is_write_once: bool,
 }
 
 impl RecorderLimits {
@@ -58,20 +59,9 @@ impl RecorderLimits {
             base_interval: Duration::from_hours(values.base_interval_hours.into()),
             retention: Duration::from_hours(values.keep_hours.into()),
             log,
-            interval_ticks: values.interval_seconds().div_ceil(TICK_SECONDS),
-            is_write_once: values.is_write_once(),
+            interval_ticks: values.interval_seconds.div_ceil(TICK_SECONDS),
+            is_write_once: values.write_once,
         }
-    }
-
-    /// Whether no object may be written twice.
-    #[must_use]
-    pub fn is_write_once(&self) -> bool {
-        self.is_write_once
-    }
-
-    /// Enables or disables write-once mode.
-    pub fn set_write_once(&mut self, is_write_once: bool) {
-        self.is_write_once = is_write_once;
     }
 }
 
@@ -84,7 +74,8 @@ pub struct RecordingStatus {
     pub gap: Option<UnrestorablePeriod>,
     /// The current problems, by the activity that is failing.
     pub problems: BTreeMap<&'static str, String>,
-    pub(super) handover: RoleChangeProgress,
+    /// The progress of a role change.
+    pub handover: RoleChangeProgress,
 }
 
 /// The progress of a Redis Cluster's role change.
@@ -99,11 +90,6 @@ pub struct RoleChangeProgress {
 }
 
 impl RecordingStatus {
-    /// Mutable access to the progress of a role change.
-    pub fn handover_mut(&mut self) -> &mut RoleChangeProgress {
-        &mut self.handover
-    }
-
     /// The `min-replicas-to-write` value with which a demotion blocked writes, and the recording's
     /// ID. Set once the recording has every write that was accepted before.
     #[must_use]
@@ -215,7 +201,7 @@ impl<'a> StatusReporter<'a> {
 
     /// Updates the status with the newest recovery window and gap in the store. Ignores a gap that
     /// a restore into an unused release caused.
-    pub fn timeline(&self, timeline: &RecordingTimeline) {
+    pub(crate) fn timeline(&self, timeline: &RecordingTimeline) {
         let is_expected = |gap: &UnrestorablePeriod| {
             let mut windows = timeline.windows();
             gap.cause.ends_with(RESTORED)

@@ -82,7 +82,7 @@ impl UploadSchedule {
     ) -> bool {
         self.last.as_ref().is_none_or(|last| {
             let interval = self.interval(head);
-            (&last.site, last.ready) != (head.site(), ready)
+            (&last.site, last.ready) != (&head.site, ready)
                 || interval <= self.tick
                 || now.duration_since(last.time) + self.tick / 2 >= interval
         })
@@ -99,7 +99,7 @@ impl UploadSchedule {
         self.last = Some(SealedSegment {
             time: now,
             through: head.through,
-            site: head.site().clone(),
+            site: head.site.clone(),
             ready,
         });
         let pause = self.interval(head).saturating_sub(self.tick);

@@ -40,7 +40,7 @@ impl LogChainWriter<'_> {
                         .filter(|ready| *ready <= head.through)
                         .map(|_| head.through);
                     drop(state);
-                    let fence = recoverable.and(head.site().fence);
+                    let fence = recoverable.and(head.site.fence);
                     self.reporter.update(|status| {
                         status.recoverable = status.recoverable.max(recoverable);
                         status.handover.drained = fence.map(|fence| (fence, self.chain.clone()));

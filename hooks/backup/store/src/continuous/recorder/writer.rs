@@ -44,7 +44,7 @@ impl<'a> LogChainWriter<'a> {
     /// # Errors
     /// When the local disk fails.
     pub fn begin(reporter: &'a StatusReporter, mut head: RecordingMetadata) -> Result<Self> {
-        head.format = if reporter.settings().is_write_once() {
+        head.format = if reporter.settings().is_write_once {
             WRITE_ONCE_FORMAT
         } else {
             FORMAT
@@ -79,7 +79,7 @@ impl<'a> LogChainWriter<'a> {
         let Some(mut chain) = timeline.chains.pop().filter(|chain| is_open(&chain.head)) else {
             return Ok(None);
         };
-        if chain.head.is_write_once() != reporter.settings().is_write_once() {
+        if chain.head.is_write_once() != reporter.settings().is_write_once {
             "backup.continuous.writeOnce was changed".clone_into(&mut chain.head.ended);
             reporter.log(&format!(
                 "recording {} has ended: {}",

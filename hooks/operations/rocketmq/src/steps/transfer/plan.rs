@@ -136,7 +136,7 @@ pub enum TransferStepKind {
 
 impl TransferStepKind {
     /// All parts of a transfer, in order. With `keeps_source`, the deletions are omitted.
-    pub fn all(keeps_source: bool) -> impl Iterator<Item = Self> {
+    pub(crate) fn all(keeps_source: bool) -> impl Iterator<Item = Self> {
         let all = [
             Self::TopicClaimed,
             Self::GroupsInTarget,
@@ -155,7 +155,7 @@ impl TransferStepKind {
 
     /// The name of the condition.
     #[must_use]
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::TopicClaimed => "topic_claimed",
             Self::GroupsInTarget => "groups_in_target",
@@ -171,7 +171,7 @@ impl TransferStepKind {
 
     /// Whether the transfer can still be rolled back once this part has started.
     #[must_use]
-    pub fn undoable(self) -> bool {
+    pub(crate) fn undoable(self) -> bool {
         !matches!(
             self,
             Self::TopicDeleted | Self::GroupsDeleted | Self::ClaimReleased
