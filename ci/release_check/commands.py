@@ -18,6 +18,7 @@ from .releases import RELEASES, ROOT
 Facts = dict[str, list[str]]
 BINARIES = ("midships", "midships-hook", "midships-console")
 REQUIRES = "requires "
+OUTCOMES = "midships-hook outcomes"
 OPTION = re.compile(r"^ {2,6}(?:(-\w), )?(--[\w-]+)( <[^>]+>)?(.*(?:\n(?: {8,}.*)?)*)", re.M)
 FILES = {
     "valid.yaml": "shards: {count: 4}",
@@ -113,7 +114,7 @@ def describe(binaries: Path) -> Facts:
             return subprocess.run(command, cwd=name, env=environment, input="", capture_output=True, text=True, check=False)
 
         for binary in BINARIES:
-            # Unlike the help, the completions can list the hidden commands, which the charts run. Up to 0.5.0, they always did.
+            # Unlike the help, the completions can list the hidden commands, some of which the manual shows.
             names: dict[str, str] = {}
             completions = run(f"{binary} completions bash --include-hidden").stdout or run(f"{binary} completions bash").stdout
             for parent, command, own in re.findall(r'^ +"?(\w*),([\w$-]+)"?\)\n +cmd="(\w+)"', completions, re.M):
@@ -127,8 +128,27 @@ def describe(binaries: Path) -> Facts:
             facts[f"$ {line}"] = [f"exit code {result.returncode}", *sorted(set(keys(document)))]
     # The exit codes of operations need a cluster, so they are taken from the Jobs' source.
     source = (binaries if (binaries / "hooks").exists() else ROOT) / "hooks/hook/src"
-    facts["midships-hook outcomes"] = re.findall(r"Self::(\w+ => \d+),", next(source.rglob("exit.rs")).read_text())
+    facts[OUTCOMES] = re.findall(r"Self::(\w+ => \d+),", next(source.rglob("exit.rs")).read_text())
     return facts
+
+
+def manual(commit: str) -> str:
+    """The text of a commit's pages for users."""
+    pages = ["README*.md", "docs/*.md", "charts/*/README.md", ":!docs/contributing", ":!docs/design"]
+    return subprocess.check_output(["git", "grep", "-h", "", commit, "--", *pages], cwd=ROOT, text=True)
+
+
+def documented(facts: Facts, text: str) -> Facts:
+    """The facts without the commands and flags that a manual does not show."""
+    flags = set(re.findall(r"--[\w-]+", text))
+
+    def is_shown(line: str) -> bool:
+        if line.startswith("$") or line in (*BINARIES, OUTCOMES):
+            return True
+        return re.search(rf"(midships[\w-]* |`)(\w+ )?{line.split()[-1]}(?![\w-])", text) is not None
+
+    shown = {line: found for line, found in facts.items() if is_shown(line)}
+    return {line: [fact for fact in found if not fact.startswith("--") or fact.split()[0] in flags] for line, found in shown.items()}
 
 
 def breaks(released: Facts, current: Facts) -> Iterator[str]:

@@ -55,6 +55,11 @@ class Commands(unittest.TestCase):
             self.assertEqual(len(list(commands.breaks(released, {"midships check": facts}))), count, facts)
         self.assertEqual(list(commands.breaks(released, {})), ["`midships check` is gone"])
 
+    def test_only_what_the_manual_shows_is_recorded(self):
+        shown = {"midships": [], "midships check": ["--chart takes a value", "requires --chart"], "$ midships check": ["exit code 0"]}
+        facts = {**shown, "midships": ["--chart-root takes a value"], "midships place": ["--chart takes a value"]}
+        self.assertEqual(commands.documented(facts, "In its place, run `midships check --chart redis`."), shown)
+
 
 class Services(unittest.TestCase):
     def test_only_new_ports_are_compatible(self):
