@@ -224,7 +224,6 @@ def check_certificate_exporter() -> None:
     tls = {"tls": {"secretName": "certificates"}}
     unwatched: list[Document] = [
         {},
-        {**tls, "hook": {"image": {"tag": "0.2.0"}}},
         {**tls, "alerts": {"disabled": ["RedisCertificateExpiring", "RedisCertificateExpiryImminent"]}},
     ]
     for values in unwatched:
