@@ -6,7 +6,7 @@ import os
 import re
 import shutil
 import tempfile
-from itertools import cycle
+from itertools import cycle, product
 from pathlib import Path
 
 from release_check.releases import RELEASES
@@ -25,11 +25,10 @@ PUSHED: set[str] = set()
 RESTART = {"pod": {"annotations": {"restarted": "once"}}}
 
 
-@scenario("upgrade-from-released", needs_power=True, product="rocketmq")
-def upgrade_from_released(trial: Trial) -> None:
-    """All charts of the last release, and one of each older one, are installed, filled, upgraded, restarted and read back."""
-    *older, last = RELEASES
-    checkout = released_checkout(trial, last.commit)
+@scenario("upgrade-from-released", {"last": ()}, needs_power=True, product="rocketmq")
+def upgrade_from_last(trial: Trial) -> None:
+    """All charts of the last release are installed, filled, upgraded, restarted and read back."""
+    checkout = released_checkout(trial, RELEASES[-1].commit)
     for chart in (CLUSTER, SENTINEL, STANDALONE):
         with trial.bed.namespace(f"accept-released-{chart}") as namespace:
             check_redis(RedisRelease(trial, namespace, "Redis 7.0", chart_name=chart), checkout)
@@ -37,9 +36,56 @@ def upgrade_from_released(trial: Trial) -> None:
         check_rocketmq(Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1, "replicasPerGroup": 0}}), checkout)
     with trial.bed.namespace("accept-released-rabbitmq") as namespace:
         check_rabbitmq(RabbitMQ(trial, namespace, values=declared(["orders"])), checkout)
-    for released, chart in zip(older, cycle((STANDALONE, SENTINEL))):
+
+
+@scenario("upgrade-from-released", {"older": ()}, needs_power=True, product="redis")
+def upgrade_from_older(trial: Trial) -> None:
+    """A Redis of each older release keeps its keys in the rolling restart of the upgrade, and a second upgrade restarts nothing."""
+    for released, chart in zip(RELEASES[:-1], cycle((STANDALONE, SENTINEL))):
         with trial.bed.namespace(f"accept-released-{released.commit}") as namespace:
-            check_redis(RedisRelease(trial, namespace, "Redis 7.0", chart_name=chart), released_checkout(trial, released.commit))
+            release = RedisRelease(trial, namespace, "Redis 7.0", chart_name=chart)
+            filling = install_filled(release, released.commit)
+            release.succeed("upgrade")
+            read_back(release, filling)
+            upgrade(release)
+
+
+@scenario("rollback-to-released", {"unpersisted": ()}, needs_power=True, product="redis")
+def rollback_unpersisted(trial: Trial) -> None:
+    """A server without persistence keeps running in an upgrade from the last release and its rollback, even if its template changes."""
+    for legacy in ("Auto", "Enabled"):
+        values = {"persistence": {"mode": "None"}, "checkReplacements": False, "platform": {"legacyDefaults": legacy}}
+        with trial.bed.namespace(f"accept-rollback-{legacy.lower()}") as namespace:
+            release = RedisRelease(trial, namespace, "Redis 7.0", values=values)
+            filling = install_filled(release, RELEASES[-1].commit)
+            for _ in range(2):
+                upgrade(release)
+                filling.check()
+                roll_back(release)
+                filling.check()
+            upgrade(release)
+            upgrade(release)
+            filling.check()
+
+
+@scenario("rollback-to-released", {"stopped": ()}, needs_power=True, product="redis")
+def rollback_stopped(trial: Trial) -> None:
+    """The rollback of a stopped release, to a running or a stopped revision of the last release, works or is refused, and loses no key."""
+    for chart, revision in product((STANDALONE, SENTINEL), (1, 2)):
+        with trial.bed.namespace(f"accept-rollback-{chart}-{revision}") as namespace:
+            release = RedisRelease(trial, namespace, "Redis 7.0", chart_name=chart)
+            filling = install_filled(release, RELEASES[-1].commit)
+            release.succeed("upgrade", {"stopped": revision == 2}, chart=released_chart(release, RELEASES[-1].commit))
+            release.succeed("upgrade")
+            release.succeed("upgrade", {"stopped": True})
+            result = Helm.rollback(release, revision).finish()
+            trial.note(f"the rollback of {chart} to revision {revision} exited with code {result.returncode}: {result.stderr[-1000:]}")
+            if result.returncode == 0 and revision == 1:
+                read_back(release, filling)
+            else:
+                trial.equal(release.pods(), [], "the pods of the stopped release")
+            release.succeed("upgrade", {"stopped": False})
+            read_back(release, filling)
 
 
 def released_checkout(trial: Trial, commit: str, profile: str = "dev") -> Path:
@@ -91,21 +137,36 @@ def upgrade(release: ChartRelease) -> None:
     release.trial.check(f"{release.full_name}-after" not in owners, "a hook object still owns a StatefulSet")
 
 
-def check_redis(release: RedisRelease, checkout: Path) -> None:
-    """The keys survive the upgrade, a rollback, a second upgrade and a rolling restart."""
-    install_released(release, checkout)
-    filling = Filling(release.trial, release.target(), 5, (100, 16_384))
-    upgrade(release)
-    filling.check()
+def roll_back(release: ChartRelease) -> None:
+    """Rolls back to the first revision, which must not restart a server."""
     before, result = lives(release.pods()), Helm.rollback(release, 1).finish()
     release.trial.equal(result.returncode, 0, f"exit code of the rollback to the released chart ({result.stderr[-2000:]})")
     release.trial.equal(lives(release.pods()), before, "uid and restarts of the pods after the rollback")
-    filling.check()
-    release.renew("annotation", {"server": RESTART}, "server")
+
+
+def install_filled(release: RedisRelease, commit: str) -> Filling:
+    """Installs a released chart, and writes keys."""
+    release.install(chart=released_chart(release, commit))
+    return Filling(release.trial, release.target(), 5, (100, 16_384))
+
+
+def read_back(release: RedisRelease, filling: Filling) -> None:
+    """Checks the keys after a restart."""
     # kube-proxy routes to a pod only some time after it is ready.
     connect = release.bed.net("bash", "-c", ': <"/dev/tcp/$0"', release.target().servers[0].replace(":", "/"))
     until("the Service accepts connections", lambda: command_result([*connect]).returncode == 0, 30, every=1)
     filling.check()
+
+
+def check_redis(release: RedisRelease, checkout: Path) -> None:
+    """The keys survive the upgrade, a rollback, a second upgrade and a rolling restart."""
+    filling = install_filled(release, checkout.name)
+    upgrade(release)
+    filling.check()
+    roll_back(release)
+    filling.check()
+    release.renew("annotation", {"server": RESTART}, "server")
+    read_back(release, filling)
 
 
 def check_rabbitmq(release: RabbitMQ, checkout: Path) -> None:

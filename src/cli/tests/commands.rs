@@ -176,7 +176,7 @@ fn check_names_every_field_that_would_be_refused() {
     ");
     assert_snapshot!(stage.run("check latin.yaml --chart rocketmq"), @r"
     exit 1
-    output: error[yaml-encoding]: found the byte 0xe9, which is not UTF-8
+    output: error[yaml-encoding]: found a byte that is not UTF-8
     output:  --> latin.yaml:1:6
     output:   |
     output: 1 | # caf�
@@ -194,6 +194,62 @@ fn check_names_every_field_that_would_be_refused() {
     exit 2
     notes: error: unable to read `none.yaml`: No such file or directory (os error 2)
     ");
+}
+
+#[test]
+fn every_encoding_of_a_file_gives_the_same_result() {
+    let files = [
+        (
+            "valid.yaml",
+            "commonAnnotations: {team: 上海}\nshards: {count: 4}\n",
+        ),
+        ("invalid.yaml", "shards: {组: 1, count: 1}\n"),
+        ("empty.yaml", ""),
+        (
+            "offering.yaml",
+            include_str!("../../../docs/offerings/team-cache.yaml"),
+        ),
+        (
+            "bitnami.yaml",
+            "architecture: standalone\ncommonAnnotations: {team: 上海}\n",
+        ),
+        ("redis.conf", "maxmemory 100mb\nappendonly yes\n"),
+    ];
+    let commands = [
+        ("check valid.yaml --chart redis-cluster", 0),
+        ("check invalid.yaml --chart redis-cluster", 1),
+        ("check invalid.yaml --chart redis-cluster --output json", 1),
+        ("check empty.yaml --offering offering.yaml", 0),
+        ("change empty.yaml valid.yaml --chart redis-cluster", 0),
+        ("change valid.yaml invalid.yaml --chart redis-cluster", 1),
+        ("offering offering.yaml --previous offering.yaml", 0),
+        ("import bitnami.yaml --from bitnami-redis", 0),
+        ("import redis.conf", 0),
+    ];
+    let results = |encode: &dyn Fn(&str) -> Vec<u8>| {
+        let stage = Stage::new();
+        for (name, text) in files {
+            fs::write(stage.path().join(name), encode(text)).unwrap();
+        }
+        commands.map(|(command, _)| stage.run(command))
+    };
+    let expected = results(&|text| text.into());
+    for (result, (command, code)) in expected.iter().zip(commands) {
+        assert!(
+            result.starts_with(&format!("exit {code}")),
+            "{command}: {result}"
+        );
+    }
+    assert_eq!(results(&|text| format!("\u{feff}{text}").into()), expected);
+    for order in [u16::to_le_bytes, u16::to_be_bytes] {
+        let wide = |text: &str| {
+            format!("\u{feff}{text}")
+                .encode_utf16()
+                .flat_map(order)
+                .collect()
+        };
+        assert_eq!(results(&wide), expected);
+    }
 }
 
 #[test]

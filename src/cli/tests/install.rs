@@ -17,7 +17,8 @@ const HELM: &str = r#"case "$*" in
   'get values'*) cat values ;;
   *--dry-run*) cat planned 2>/dev/null || echo '{}' ;;
   *) echo "helm $*" >>changes ;;
-esac"#;
+esac
+for word; do [ "$last" != --values ] || cat "$word" >>given; last=$word; done"#;
 const KUBECTL: &str = r#"case "$*" in
   *current-context) echo kind-lab ;;
   *' nodes '*) cat nodes ;;
@@ -83,11 +84,16 @@ impl Laptop {
     }
 
     fn run(&self, arguments: &str, code: i32) -> String {
+        self.run_with(None, arguments, code)
+    }
+
+    fn run_with(&self, variable: Option<(&str, &str)>, arguments: &str, code: i32) -> String {
         let home = self.0.path();
         let output = Command::new(home.join("bin/midships"))
             .args(arguments.split(' '))
             .current_dir(home)
             .env_clear()
+            .envs(variable)
             .env("HOME", home)
             .env("PATH", format!("{}:/usr/bin:/bin", home.display()))
             .output()
@@ -114,6 +120,45 @@ fn install_refuses_before_any_change_and_loads_the_image_for_the_nodes() {
     loads_the_image_once(&laptop);
     checks_what_minikube_does_not_report(&laptop);
     loads_into_docker_desktop(&laptop);
+    refuses_variables_that_only_helm_reads(&Laptop::new());
+    hands_helm_a_decoded_copy(&Laptop::new());
+}
+
+fn refuses_variables_that_only_helm_reads(laptop: &Laptop) {
+    for name in [
+        "HELM_KUBEAPISERVER",
+        "HELM_KUBETOKEN",
+        "HELM_KUBEASUSER",
+        "HELM_KUBEASGROUPS",
+    ] {
+        for command in ["install cache redis", "upgrade cache --set stopped=true"] {
+            let said = laptop.run_with(Some((name, "hunter2")), command, 1);
+            assert!(
+                said.contains(&format!("{name} is set")) && !said.contains("hunter2"),
+                "{said}"
+            );
+        }
+        laptop.run_with(Some((name, "")), "install cache redis --dry-run", 0);
+    }
+    assert_eq!(laptop.read("changes"), "");
+}
+
+fn hands_helm_a_decoded_copy(laptop: &Laptop) {
+    let text = "commonAnnotations: {team: 上海}";
+    let units = "\u{feff}".encode_utf16().chain(text.encode_utf16());
+    laptop.write(
+        "wide.yaml",
+        units.flat_map(u16::to_le_bytes).collect::<Vec<_>>(),
+    );
+    let said = laptop.run("install cache redis -f wide.yaml", 0);
+    assert!(said.contains("--values wide.yaml"), "{said}");
+    // Helm reads it in the dry run and in the install.
+    assert_eq!(laptop.read("given"), format!("{text}\n").repeat(2));
+    let changes = laptop.read("changes");
+    let mut after_flag = changes
+        .split_whitespace()
+        .skip_while(|word| *word != "--values");
+    assert!(!fs::exists(after_flag.nth(1).unwrap()).unwrap());
 }
 
 fn plans_an_offering_with_its_own_name_and_version(laptop: &Laptop) {

@@ -37,7 +37,7 @@ static QUOTED: Pattern =
 static EMBEDDED: Pattern = LazyLock::new(|| {
     Regex::new(concat!(
         r"://[^\s:/@]*:([^\s/]+)@",
-        r#"|://[^\s"']*/(?:hook|hooks\.slack\.com/services|webhookb2)/([^\s"']+)"#,
+        r#"|:/[^\s"']*/(?:hook|hooks\.slack\.com/services|webhookb2)/([^\s"']+)"#,
         r#"|(?:\bon|\brules["']?:|\buser)[^\n>]*[ "']>([^\s"'>+-][^\s"']*)"#
     ))
     .ok()

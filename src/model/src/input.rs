@@ -118,8 +118,13 @@ pub fn revision(key: Keys<'_>) -> Option<u64> {
     key("revision")?.trim().parse().ok()
 }
 
-/// The values in a ConfigMap, or null if it has none.
+/// The values in a ConfigMap, or null if it has none. In a rollback, the rest of it can come from a later version and be unreadable.
 #[must_use]
 pub fn stored_values(data: &BTreeMap<String, String>) -> Value {
-    HookInput::read(&|key| data.get(key).cloned()).map_or(Value::Null, |input| input.desired.values)
+    let as_stored = || {
+        let document: Value = serde_json::from_str(data.get(DESIRED)?).ok()?;
+        document.get("values").cloned()
+    };
+    let input = HookInput::read(&|key| data.get(key).cloned());
+    input.map_or_else(|_| as_stored().unwrap_or_default(), |it| it.desired.values)
 }

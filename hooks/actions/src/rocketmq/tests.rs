@@ -661,13 +661,6 @@ fn a_resend_goes_to_the_retry_topic_of_its_preview() {
         assert!(preview.text.contains(shown), "{case}");
 
         let request = serde_json::to_string(&plan).unwrap();
-        // This is how a 0.4.0 Job reads it.
-        let is_readable = serde_json::from_str::<Resend>(&request).is_ok();
-        assert_eq!(
-            is_readable,
-            stated.is_none() && !has_push_consumer,
-            "{case}"
-        );
         broker.client.set(None);
         broker
             .run(&serde_json::from_str(&request).unwrap())

@@ -2,7 +2,7 @@
 //! template.
 
 use midships_engine::step::Problem;
-use midships_model::input::{self};
+use midships_model::input;
 use serde::{Deserialize, Serialize};
 
 use crate::objects::{Command, ConfigMap, Pod, Pvc, StatefulSet};
@@ -245,13 +245,22 @@ pub fn is_rollback(wanted: Option<u64>, stands: Option<&ConfigMap>) -> bool {
 mod tests {
     use super::*;
 
+    const DESIRED: (&str, &str) = (
+        input::DESIRED,
+        r#"{"format": 1, "chart": "redis", "chartVersion": "0.2.0", "release": "r", "namespace": "shop", "fullName": "r",
+            "templates": {}, "values": {}}"#,
+    );
+
     #[test]
     fn a_current_chart_tells_of_gitops_in_its_rendering() {
         for is_gitops in [false, true] {
-            let data = [(
-                "rendering.json".to_owned(),
-                format!(r#"{{"gitOps": {is_gitops}}}"#),
-            )]
+            let data = [
+                (
+                    "rendering.json".to_owned(),
+                    format!(r#"{{"gitOps": {is_gitops}}}"#),
+                ),
+                (DESIRED.0.to_owned(), DESIRED.1.to_owned()),
+            ]
             .into();
             let applied = ConfigMap {
                 name: String::new(),
@@ -270,7 +279,7 @@ mod tests {
             (2, "true", true),
             (3, "true", true),
         ] {
-            let data = [("revision", "2"), ("gitops", gitops)];
+            let data = [("revision", "2"), ("gitops", gitops), DESIRED];
             let applied = ConfigMap {
                 name: String::new(),
                 version: String::new(),

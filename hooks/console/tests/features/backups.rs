@@ -102,13 +102,13 @@ async fn a_refused_request_creates_no_job() {
 
 #[tokio::test]
 async fn a_key_report_needs_a_current_hook_and_is_not_shown_as_a_backup() {
-    let (old, jobs) = with_backups("0.3.0").await;
+    let (old, jobs) = with_backups("0.6.0").await;
     assert_eq!(
         call(&old, "editor", "key-report", Some(json!({}))).await.0,
         409
     );
     assert!(jobs.lock().unwrap().is_empty());
-    let (shared, jobs) = with_backups("0.4.0").await;
+    let (shared, jobs) = with_backups("0.7.0").await;
     assert_eq!(
         call(&shared, "reader", "key-report", None).await.1,
         json!({"hasBackups": true, "run": null})

@@ -366,10 +366,12 @@ mod tests {
             );
             collect("", &values, &mut found);
             // These limit themselves: the standby's agent counts the second as used after one sync, and a standby cannot have the first.
+            // The third only narrows `discardUnreadMessages`.
             found.retain(|path| {
                 ![
                     "/replication/forcePromotion",
                     "/replication/discardLocalData",
+                    "/brokers/discardGroups",
                 ]
                 .contains(&path.as_str())
             });

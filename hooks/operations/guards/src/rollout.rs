@@ -177,6 +177,10 @@ impl HelmRollout {
         let old = self.applied_desired()?;
         let mut new = self.desired.values.clone();
         new["hook"]["image"] = old.values["hook"]["image"].clone();
+        // Under Argo CD, the upgrade of a 0.1.0 release must set this in order to change nothing else.
+        if old.chart_version != self.desired.chart_version {
+            new["platform"]["legacyDefaults"] = old.values["platform"]["legacyDefaults"].clone();
+        }
         (new == old.values).then_some(old)
     }
 
@@ -216,6 +220,18 @@ pub(crate) mod tests {
             let mut rollout = example(1, &values(2, heap));
             let applied = rollout.applied.insert(AppliedRevision::default());
             applied.desired = Some(example(1, &values(1, 1)).desired);
+            assert_eq!(rollout.updated_chart().is_some(), expected);
+        }
+    }
+
+    #[test]
+    fn a_chart_update_may_state_the_legacy_defaults() {
+        let values = |mode| json!({"hook": {"image": 1}, "platform": {"legacyDefaults": mode}});
+        for (version, expected) in [("0.8.0", true), ("0.1.0", false)] {
+            let mut rollout = example(1, &values("Enabled"));
+            rollout.desired.chart_version = version.to_owned();
+            let applied = rollout.applied.insert(AppliedRevision::default());
+            applied.desired = Some(example(1, &values("Auto")).desired);
             assert_eq!(rollout.updated_chart().is_some(), expected);
         }
     }

@@ -9,7 +9,6 @@ fn effect(rendered: &str) -> String {
     let lines = rendered.lines().filter(|line| {
         let line = line.trim_start();
         !line.starts_with("desired.json")
-            && !line.starts_with("manifest.json")
             && !line.starts_with("{\"format\"")
             && !line.contains("checksum/")
     });

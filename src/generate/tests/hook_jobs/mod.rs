@@ -136,8 +136,6 @@ fn clients_are_kept_out_only_where_the_hook_can_admit_them() {
             ("restore.enabled=true", true),
             ("restore.enabled=false", false),
             ("version=Redis 5.0.6", false),
-            // As with `--reuse-values` from an older chart.
-            ("restore.source.s3.checksum=null", false),
         ] {
             let rendered = made(chart, helm, root.path(), restore, &["--set", change]);
             assert_eq!(

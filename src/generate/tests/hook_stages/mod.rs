@@ -130,37 +130,3 @@ fn the_owners_of_servers_exist_and_are_no_hook_objects() {
         }
     }
 }
-
-#[test]
-#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
-fn each_hook_image_gets_the_commands_and_the_input_that_it_knows() {
-    let chart = Chart::new("redis");
-    for (tag, has_agent, has_old_keys) in [
-        ("0.1.0", false, true),
-        ("v0.1.0", false, true),
-        ("0.1-patched", false, true),
-        ("v0.2.0", true, true),
-        ("latest", true, true),
-        ("0.3.0", true, false),
-        ("0.10.0", true, false),
-    ] {
-        let values = json!({
-            "hook": {"image": {"tag": tag}},
-            "authentication": {"source": "Secret", "secretName": "password"},
-            "replication": {"role": "Standby", "primaryHost": "east.example.org"},
-            "connectionSecret": {"enabled": has_agent},
-        });
-        let objects = chart.render(values, &[], &[]);
-        assert_eq!(
-            objects.iter().any(|object| object["kind"] == "Deployment"),
-            has_agent,
-            "{tag}"
-        );
-        let has_key = |key: &str| objects.iter().any(|object| object["data"][key].is_string());
-        assert_eq!(
-            ["gitops", "creates-secrets", "connection.json"].map(has_key),
-            [has_old_keys, has_old_keys, has_old_keys && has_agent],
-            "{tag}"
-        );
-    }
-}

@@ -46,6 +46,17 @@ fn without_origin(rendered: &str) -> Vec<&str> {
         .collect()
 }
 
+/// Removes the text of the extra manifests, if the line has the stored values.
+fn without_manifests(line: &str) -> String {
+    let Some(quoted) = line.strip_prefix("  desired.json: ") else {
+        return line.to_owned();
+    };
+    let text: String = serde_json::from_str(quoted).unwrap();
+    let mut desired: serde_json::Value = serde_json::from_str(&text).unwrap();
+    desired["values"]["extraManifests"].take();
+    desired.to_string()
+}
+
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn an_offering_is_its_base_chart_with_the_values_that_it_stands_for() {
@@ -80,12 +91,8 @@ fn an_offering_is_its_base_chart_with_the_values_that_it_stands_for() {
                 let completed = completed.to_string();
                 let base = made(offering.base(), &program, root, &completed, &[]);
                 let [own, base] = [&own, &base].map(|rendered| {
-                    let mut lines = without_origin(rendered);
-                    // That key has the text of the manifests.
-                    lines.retain(|line| {
-                        !line.starts_with("  manifest.json: ") || !line.contains("extraManifests")
-                    });
-                    lines
+                    let lines = without_origin(rendered).into_iter();
+                    lines.map(without_manifests).collect::<Vec<_>>()
                 });
                 assert_eq!(own, base, "{name}: {values}");
             }

@@ -148,7 +148,7 @@ fn ordinary_spellings_are_normalized_and_typos_are_refused() {
     assert_eq!(values["imagePullSecrets"], json!(["one", "two", "three"]));
     assert_eq!(
         values["hook"]["resources"]["requests"],
-        json!({"cpu": "", "memory": "0"})
+        json!({"cpu": "", "memory": "0", "other": {}})
     );
     assert_eq!(values["tuning"], merged("redis", "").unwrap()["tuning"]);
     for (values, path) in MISTAKES {

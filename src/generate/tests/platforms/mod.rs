@@ -1,5 +1,6 @@
 //! Rendering that depends on the cluster's APIs, the installed release or a parent chart.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
@@ -111,7 +112,7 @@ fn stateful_sets(objects: &[Value]) -> Vec<&Value> {
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
-fn the_placeholder_is_refused_and_older_releases_keep_their_pods() {
+fn the_placeholder_is_refused_and_the_first_release_ignores_global_values() {
     let root = checkout_with_cluster();
     let deploy = |installed: &[Value], values| deploy(root.path(), "redis", installed, values);
     assert!(
@@ -125,7 +126,7 @@ fn the_placeholder_is_refused_and_older_releases_keep_their_pods() {
         .iter_mut()
         .filter_map(|object| object.get_mut("data")?.as_object_mut())
     {
-        data.remove("manifest.json");
+        data.remove("rendering.json");
     }
     let mut values = json!({"global": {"imageRegistry": "mirror.example", "storageClass": "fast"}});
     let first = deploy(&old, values.clone()).unwrap();
@@ -134,8 +135,22 @@ fn the_placeholder_is_refused_and_older_releases_keep_their_pods() {
     assert!(
         stateful_sets(&old)[0]
             .to_string()
-            .contains(r#""image":"library/redis:"#)
+            .contains(r#""image":"docker.io/library/redis:"#)
     );
+    // Up to 0.7, the chart recorded this in another key.
+    for (is_legacy, count) in [(true, 0), (false, 1)] {
+        let mut released = old.clone();
+        for map in released
+            .iter_mut()
+            .filter(|it| it["data"]["desired.json"].is_string())
+        {
+            map["data"]["rendering.json"] = json!("{}");
+            map["data"]["manifest.json"] = json!(json!({"legacyDefaults": is_legacy}).to_string());
+        }
+        let upgraded = deploy(&deploy(&released, values.clone()).unwrap(), values.clone()).unwrap();
+        let claims = stateful_sets(&upgraded)[0]["spec"]["volumeClaimTemplates"].to_string();
+        assert_eq!(claims.matches("fast").count(), count);
+    }
     values["platform"] = json!({"legacyDefaults": "Disabled"});
     let current = deploy(&second, values).unwrap();
     assert!(
@@ -147,38 +162,112 @@ fn the_placeholder_is_refused_and_older_releases_keep_their_pods() {
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
-fn a_release_keeps_the_startup_period_of_its_install() {
-    let root = checkout_with_cluster();
-    let values = json!({"hook": {"image": {"pullPolicy": "Never"}}});
-    let deploy =
-        |installed: &[Value]| deploy(root.path(), "redis", installed, values.clone()).unwrap();
-    let timing = |objects: &[Value]| {
-        let probe =
-            &stateful_sets(objects)[0]["spec"]["template"]["spec"]["containers"][0]["startupProbe"];
-        ["periodSeconds", "failureThreshold"].map(|field| probe[field].as_u64().unwrap())
+fn an_install_and_an_upgrade_render_equal_pods_with_and_without_lookup() {
+    let (root, plain) = (checkout_with_cluster(), checkout());
+    let templates = |objects: &[Value]| -> Vec<Value> {
+        let workloads = objects
+            .iter()
+            .filter(|it| it["kind"] == "StatefulSet" || it["kind"] == "Deployment");
+        let parts = workloads.map(|it| {
+            json!([
+                it["metadata"]["name"],
+                it["metadata"]["annotations"]["midships/template"],
+                it["spec"]["template"]
+            ])
+        });
+        parts.collect()
     };
-    let new = deploy(&[]);
-    let [period, seconds] = timing(&new);
-    assert_eq!(period, 1);
-    assert_eq!(stateful_sets(&deploy(&deploy(&new))), stateful_sets(&new));
-    let older = json!(new)
-        .to_string()
-        .replace(r#"\"fastStartup\":true,"#, "");
-    let older: Vec<Value> = serde_json::from_str(&older).unwrap();
-    assert_eq!(timing(&deploy(&deploy(&older))), [5, seconds / 5]);
+    let unpersisted = json!({"persistence": {"mode": "None", "storage": {"mode": "EmptyDir"}}});
+    let servers = models().filter(|it| it.description().unwrap().schema_at("stopped").is_some());
+    let cases = servers.flat_map(|it| [(it.chart, json!({})), (it.chart, all_workloads(it))]);
+    for (chart, mut values) in cases.chain([("redis", unpersisted)]) {
+        values["hook"]["image"]["pullPolicy"] = json!("Never");
+        let deploy =
+            |installed: &[Value]| deploy(root.path(), chart, installed, values.clone()).unwrap();
+        let installed = deploy(&[]);
+        let expected = templates(&installed);
+        assert!(!expected.is_empty());
+        let without_maps: Vec<_> = stateful_sets(&installed).into_iter().cloned().collect();
+        for objects in [&installed, &without_maps] {
+            assert_eq!(templates(&deploy(objects)), expected, "{chart}");
+        }
+        for flag in ["--is-upgrade=false", "--is-upgrade=true"] {
+            let offline = made(
+                chart,
+                &helms()[1],
+                plain.path(),
+                &values.to_string(),
+                &[flag],
+            );
+            assert_eq!(templates(&parse(&offline)), expected, "{chart} {flag}");
+        }
+    }
 }
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
-fn a_release_keeps_the_probe_periods_of_its_install() {
+fn an_older_own_tag_is_replaced_and_an_older_tag_elsewhere_is_refused() {
+    const VERSION: &str = env!("CARGO_PKG_VERSION");
+    let root = checkout();
+    let digest = format!("0.4.0@sha256:{}", "0".repeat(64));
+    for program in sampled_helms() {
+        for (chart, group) in [("redis", "hook"), ("midships-console", "console")] {
+            let own = format!("midships/{group}");
+            for (repository, tag, expected) in [
+                (own.as_str(), "0.7.0", Some(VERSION)),
+                (&own, "v0.1.0", Some(VERSION)),
+                (&own, &digest, Some(VERSION)),
+                (&own, "0.100.0", Some("0.100.0")),
+                ("example.org/copy", VERSION, Some(VERSION)),
+                ("example.org/copy", "latest", Some("latest")),
+                ("example.org/copy", "0.7.0", None),
+                ("example.org/copy", &digest, None),
+            ] {
+                let values = json!({group: {"image": {"repository": repository, "tag": tag}}});
+                let output = helm_on(
+                    chart,
+                    &program,
+                    root.path(),
+                    &["template", "orders"],
+                    values.to_string(),
+                );
+                let error = text(&output.stderr);
+                let Some(expected) = expected else {
+                    let reason =
+                        format!("{group}.image.tag: {} is older than this chart", &tag[..5]);
+                    assert!(
+                        !output.status.success() && error.contains(&reason),
+                        "{values}: {error}"
+                    );
+                    continue;
+                };
+                assert!(output.status.success(), "{values}: {error}");
+                let objects = parse(&text(&output.stdout));
+                let images = pods(&objects)
+                    .into_iter()
+                    .flat_map(containers)
+                    .filter_map(|it| it["image"].as_str());
+                let tags: BTreeSet<_> = images
+                    .filter_map(|it| it.split_once(&format!("{repository}:")))
+                    .map(|(_, tag)| tag)
+                    .collect();
+                assert_eq!(tags, [expected].into(), "{values}");
+            }
+        }
+    }
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn rare_probes_keep_the_deadlines_of_frequent_ones() {
     let root = checkout_with_cluster();
     for (chart, deadlines) in [
         ("redis-sentinel", vec![60, 180]),
         ("redis-cluster", vec![180; 3]),
     ] {
-        let deploy = |installed: &[Value], mut values: Value| {
+        let install = |mut values: Value| {
             values["hook"]["image"]["pullPolicy"] = json!("Never");
-            deploy(root.path(), chart, installed, values).unwrap()
+            deploy(root.path(), chart, &[], values).unwrap()
         };
         // Returns the servers' period.
         let period = |objects: &[Value]| {
@@ -204,37 +293,21 @@ fn a_release_keeps_the_probe_periods_of_its_install() {
             }
             period
         };
-        let new = deploy(&[], json!({}));
-        assert_eq!(period(&new), 30);
-        let older = json!(new)
-            .to_string()
-            .replace(r#"\"rareProbes\":true,"#, "");
-        let older = deploy(
-            &serde_json::from_str::<Vec<Value>>(&older).unwrap(),
-            json!({}),
-        );
-        assert_eq!(period(&older), 10);
-        for objects in [&new, &older] {
-            let without_maps: Vec<_> = stateful_sets(objects).into_iter().cloned().collect();
-            for installed in [objects, &without_maps] {
-                let upgraded = deploy(installed, json!({}));
-                assert_eq!(stateful_sets(&upgraded), stateful_sets(objects));
-            }
-        }
+        assert_eq!(period(&install(json!({}))), 30);
         for values in [
             json!({"server": {"pod": {"livenessProbe": {"timeoutSeconds": 20}}}}),
             json!({"server": {"pod": {"readinessProbe": {"periodSeconds": 20}}}}),
             json!({"authentication": {"usersSecretName": "users"}}),
             json!({"metrics": {"enabled": true}}),
         ] {
-            assert_eq!(period(&deploy(&[], values)), 10);
+            assert_eq!(period(&install(values)), 10);
         }
     }
 }
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
-fn a_new_release_suits_a_managed_cluster_and_an_old_one_keeps_its_pods() {
+fn a_release_suits_a_managed_cluster() {
     const KEY: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
     let root = checkout_with_cluster();
     for chart in [
@@ -278,11 +351,6 @@ fn a_new_release_suits_a_managed_cluster_and_an_old_one_keeps_its_pods() {
             json!(deploy(&new)).to_string().contains(KEY),
             chart != "redis"
         );
-        let older = json!(new)
-            .to_string()
-            .replace(r#"\"allowsScaleDown\":true,"#, "");
-        let older: Vec<Value> = serde_json::from_str(&older).unwrap();
-        assert!(!json!(deploy(&older)).to_string().contains(KEY));
     }
 }
 
@@ -297,7 +365,6 @@ fn an_install_waits_for_the_password_only_if_something_may_need_it_first() {
         (json!({"connectionSecret": {"enabled": true}}), false),
         (json!({"extraManifests": user_hook}), false),
         (json!({"replication": {"role": "Primary"}}), false),
-        (json!({"hook": {"image": {"tag": "0.3.0"}}}), false),
     ] {
         values["hook"]["image"]["pullPolicy"] = json!("Never");
         let objects = deploy(root.path(), "redis", &[], values.clone()).unwrap();
@@ -462,16 +529,6 @@ fn secrets_stay_readable_without_an_fs_group() {
             model.chart
         );
     }
-}
-
-#[test]
-#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
-fn an_offline_render_keeps_the_image_name_of_volatile_data() {
-    let values = "persistence: {mode: None, storage: {mode: EmptyDir}}";
-    assert!(
-        made("redis", &helms()[0], checkout().path(), values, &[])
-            .contains(r#"image: "library/redis:"#)
-    );
 }
 
 #[test]

@@ -141,7 +141,7 @@ const SERVICE_ROLE_IS_DEPLOYED: Rule = Rule {
 
 const ENV_FROM: Rule = ENV_FROM_HAS_ONE_SOURCE.with(
     COMPONENTS,
-    &[refused(
+    &[accepted(r#"{"brokers":{"pod":{"envFrom":[{"secretRef":{"name":"a"}}]}}}"#), refused(
         r#"{"brokers":{"pod":{"envFrom":[{"secretRef":{"name":"a"},"configMapRef":{"name":"a"}}]}}}"#,
         &["brokers.pod.envFrom[0]"],
     )],

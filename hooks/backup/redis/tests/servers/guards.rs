@@ -142,7 +142,7 @@ fn in_pod(root: &Path, port: u16, commands: &str) {
         .replace("/data/", "./");
     let script = format!(
         "run=. configuration=conf users=users used_password=absent server={} MIDSHIPS_KEEPS=snapshots declared='#{}'
-        ask() {{ redis-cli -p {port} \"$@\" 2>&1; }}\n{script}\n{commands}",
+        ask() {{ redis-cli -p {port} \"$@\" 2>&1; }}\nflush() {{ sync \"$@\"; }}\n{script}\n{commands}",
         program(),
         "0".repeat(64)
     );

@@ -217,8 +217,19 @@ impl SimulatedRelease {
         leftover: Option<&str>,
         is_busy: bool,
     ) -> Option<Rc<Self>> {
-        let storage = json!({"mode": "StorageClass", "className": "old", "size": "1Gi", "replaceVolumes": true});
-        let mut values = json!({"persistence": {"storage": storage}, "selfHealing": {"rebuildAfterNodeLoss": true}});
+        let mut values = midships_model::charts::description(family.chart)
+            .unwrap()
+            .defaults()
+            .clone();
+        for (key, value) in [
+            ("className", json!("old")),
+            ("size", json!("1Gi")),
+            ("replaceVolumes", json!(true)),
+        ] {
+            values["persistence"]["storage"][key] = value;
+        }
+        values["persistence"]["storage"]["mode"] = json!("StorageClass");
+        values["selfHealing"]["rebuildAfterNodeLoss"] = json!(true);
         for field in consent::fields(family.chart) {
             let (group, name) = field.path.split_once('.').unwrap();
             values[group][name] = json!(false);

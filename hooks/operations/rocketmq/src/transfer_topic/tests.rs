@@ -83,10 +83,14 @@ fn planned_without(
     for _ in 0..operation.identity().limits.rounds {
         for query in operation.observe(&seen) {
             let answer = match &query {
-                Query::Rocketmq { address, .. } if address == silent => Err(RequestFailure {
-                    object: address.clone(),
-                    why: "timed out".to_owned(),
-                }),
+                Query::Rocketmq { address, .. } | Query::QueueEnd { address, .. }
+                    if address == silent =>
+                {
+                    Err(RequestFailure {
+                        object: address.clone(),
+                        why: "timed out".to_owned(),
+                    })
+                }
                 _ => world.ask(now, &query),
             };
             seen.answers.insert(query, answer);

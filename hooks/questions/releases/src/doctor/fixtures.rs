@@ -31,7 +31,7 @@ pub(super) fn healthy(chart: &str, values: Value, sets: &[(&str, &str, usize)]) 
         objects.push(typed(json!({"metadata": {"name": name, "labels": labels}, "spec": {"replicas": replicas}, "status": {"updateRevision": "a"}})));
     }
     let mut desired = json!({
-        "format": 1, "chart": chart, "chartVersion": "0.3.0", "release": "r", "namespace": "shop", "fullName": format!("r-{chart}"), "templates": {}
+        "format": 1, "chart": chart, "chartVersion": "0.7.0", "release": "r", "namespace": "shop", "fullName": format!("r-{chart}"), "templates": {}
     });
     desired["values"] = values;
     ReleaseSnapshot {

@@ -6,6 +6,7 @@ use midships_client_redis::InfoFields;
 use midships_questions_rabbitmq::Status;
 use midships_questions_rabbitmq::status::ClusterMember;
 use midships_questions_redis::Topology;
+use midships_questions_redis::topology::Server;
 use midships_questions_rocketmq::clusters::BrokerState;
 use midships_questions_rocketmq::{Clusters, NameServer};
 use serde_json::json;
@@ -32,10 +33,14 @@ fn set_conditions(seen: &mut ReleaseSnapshot, pod: usize, containers: &str) {
 }
 
 fn with_master(seen: &ReleaseSnapshot, information: &str) -> Diagnosis {
+    with_servers(seen, information, Vec::new())
+}
+
+fn with_servers(seen: &ReleaseSnapshot, information: &str, servers: Vec<Server>) -> Diagnosis {
     let reports = redis::ServerReports {
         topology: Topology {
             kind: None,
-            servers: Vec::new(),
+            servers,
             sentinels: Vec::new(),
             slots_served: None,
             problems: Vec::new(),
@@ -53,6 +58,27 @@ fn with_master(seen: &ReleaseSnapshot, information: &str) -> Diagnosis {
         without_quorum: None,
     };
     judged(seen, |found| redis::examine(seen, &reports, found))
+}
+
+#[test]
+fn only_different_patches_of_one_version_get_a_notice() {
+    for (versions, expected) in [
+        (
+            [Some("8.8.0"), Some("8.8.1")],
+            &["mixed-patch-versions"][..],
+        ),
+        ([Some("8.8.1"), Some("8.8.1")], &[]),
+        ([Some("8.8.1"), None], &[]),
+        ([Some("8.8.1"), Some("8.10.0")], &[]),
+    ] {
+        let servers = versions.map(|version| Server {
+            version: version.map(str::to_owned),
+            ..Server::default()
+        });
+        let found = with_servers(&sentinel(), "", servers.into());
+        assert_eq!(ids(&found), expected, "{versions:?}");
+        assert!(found.problems().is_empty());
+    }
 }
 
 #[test]
@@ -137,7 +163,7 @@ fn a_helm_upgrade_is_suggested_only_for_a_release_of_the_chart_itself() {
     );
     let command = with_master(&seen, full).findings.remove(0).command;
     assert!(
-        command.starts_with("helm upgrade r $CHARTS/redis-sentinel --version 0.3.0")
+        command.starts_with("helm upgrade r $CHARTS/redis-sentinel --version 0.7.0")
             && command.contains("limits.memory=1Gi"),
         "{command}"
     );

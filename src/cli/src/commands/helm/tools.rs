@@ -1,17 +1,19 @@
 //! Runs Helm and kubectl, both on the same context and namespace.
 
-use std::env;
 use std::ffi::OsString;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::{env, fs};
 
 use midships_model::version::numbers;
 use serde_json::Value;
+use snafu::ResultExt;
+use tempfile::{NamedTempFile, TempPath};
 
 use crate::arguments::{ClusterOptions, SetFlags};
-use crate::commands::Error;
 use crate::commands::output::shell_word;
+use crate::commands::{Error, WriteSnafu, read_text, write};
 
 /// The first Helm with `--reset-then-reuse-values`.
 const OLDEST_HELM: &[u32] = &[3, 14];
@@ -216,6 +218,36 @@ pub(crate) fn add_values(helm: &mut Command, files: &[PathBuf], flags: &SetFlags
     }
     for (flag, values, _) in flags.in_order() {
         helm.args(values.iter().flat_map(|value| [flag, value]));
+    }
+}
+
+/// Values files in a form that Helm reads. Helm 4 splits a file at newline bytes, and so rejects UTF-16 or drops parts of it.
+pub(crate) struct ReadableValues {
+    /// The user's files, with a UTF-8 copy in place of each UTF-16 file.
+    pub paths: Vec<PathBuf>,
+    /// Deletes the copies when it is dropped.
+    _copies: Vec<TempPath>,
+}
+
+impl ReadableValues {
+    pub(crate) fn new(files: &[PathBuf]) -> Result<Self, Error> {
+        let (mut paths, mut copies) = (files.to_vec(), Vec::new());
+        // Only Helm may read a pipe.
+        for path in paths.iter_mut().filter(|path| path.is_file()) {
+            // UTF-8 never has these bytes of the byte order mark.
+            if fs::read(&path).is_ok_and(|bytes| matches!(bytes[..], [0xfe | 0xff, ..])) {
+                let copy = NamedTempFile::new().context(WriteSnafu {
+                    path: env::temp_dir(),
+                })?;
+                write(copy.path(), (read_text(path)? + "\n").as_bytes())?;
+                copy.path().clone_into(path);
+                copies.push(copy.into_temp_path());
+            }
+        }
+        Ok(Self {
+            paths,
+            _copies: copies,
+        })
     }
 }
 

@@ -23,8 +23,8 @@ use self::release::ReleaseState;
 use super::helm::revision::Revision;
 use super::helm::secrets;
 use super::helm::tools::{
-    ClusterCommandBuilder, add_values, output, parse_json_output, problem, shell_command_line,
-    try_output,
+    ClusterCommandBuilder, ReadableValues, add_values, output, parse_json_output, problem,
+    shell_command_line, try_output,
 };
 use super::helm::{history, interrupt, progress};
 use super::offering::read_valid_offering;
@@ -56,6 +56,7 @@ pub(crate) fn run(
         tools: &tools,
         existing: &existing,
         delivery: &delivery,
+        values: ReadableValues::new(&options.values)?,
     };
     let planned = plan.preview(scratch.path())?;
     if matches!(existing, ReleaseState::None { .. }) {
@@ -149,12 +150,13 @@ struct InstallPlan<'a> {
     tools: &'a ClusterCommandBuilder,
     existing: &'a ReleaseState,
     delivery: &'a ChartDelivery,
+    values: ReadableValues,
 }
 
 impl InstallPlan<'_> {
     fn helm(&self, chart: &str) -> Command {
         let mut helm = self.without_values(chart);
-        add_values(&mut helm, &self.options.values, &self.options.flags);
+        add_values(&mut helm, &self.values.paths, &self.options.flags);
         helm
     }
 

@@ -19,7 +19,8 @@ use crate::commands::helm::progress::{HelmRun, without_time};
 use crate::commands::helm::revision::Revision;
 use crate::commands::helm::secrets;
 use crate::commands::helm::tools::{
-    ClusterCommandBuilder, add_values, parse_json_output, problem, registry_flags, try_output,
+    ClusterCommandBuilder, ReadableValues, add_values, parse_json_output, problem, registry_flags,
+    try_output,
 };
 use crate::commands::{Error, WriteSnafu};
 use crate::printer::Printer;
@@ -111,7 +112,8 @@ impl<'a> HelmUpgrade<'a> {
     ) -> Result<Revision, Error> {
         let options = self.options;
         let mut helm = self.helm(&self.chart, "--reset-then-reuse-values");
-        add_values(&mut helm, &options.values, &options.flags);
+        let values = ReadableValues::new(&options.values)?;
+        add_values(&mut helm, &values.paths, &options.flags);
         let (planned, edits) = thread::scope(|scope| {
             let edits = scope.spawn(|| self.compare_rendering());
             (self.dry_run(&mut helm), edits.join())
