@@ -54,7 +54,8 @@ def upgrade_from_older(trial: Trial) -> None:
 def rollback_unpersisted(trial: Trial) -> None:
     """A server without persistence keeps running in an upgrade from the last release and its rollback, even if its template changes."""
     for legacy in ("Auto", "Enabled"):
-        values = {"persistence": {"mode": "None"}, "checkReplacements": False, "platform": {"legacyDefaults": legacy}}
+        persistence = {"mode": "None", "storage": {"mode": "EmptyDir"}}
+        values = {"persistence": persistence, "checkReplacements": False, "platform": {"legacyDefaults": legacy}}
         with trial.bed.namespace(f"accept-rollback-{legacy.lower()}") as namespace:
             release = RedisRelease(trial, namespace, "Redis 7.0", values=values)
             filling = install_filled(release, RELEASES[-1].commit)

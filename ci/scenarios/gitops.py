@@ -193,7 +193,7 @@ def gitops_from_released(trial: Trial) -> None:
             application.sync()
             write_keys(release)
             before, application.chart = lives(release.pods()), None
-            application.sync({"platform": {"legacyDefaults": "Enabled"}})
+            application.sync({"platform": {"legacyDefaults": "Enabled" if commit == "b7b359a" else "Auto"}})
             if mode != "EmptyDir":
                 before = lives(release.pods())
             application.sync()

@@ -18,10 +18,8 @@ STRING_PATH = re.compile(
 NAME_TEST = re.compile(r"<[%<][^\n]*?(?:(?<![$.\w])chart\s*(?:==|!=|(?:not )?in\s|is\s)|\[chart\])")
 # The files that need string paths, with their number. Most of them change values, which the view cannot do.
 ALLOWED = {
-    # Copies `hook.image` and `platform.legacyDefaults` in order to compare two revisions without them.
-    "hooks/operations/guards/src/rollout.rs": 2,
-    # Adds the site role of a Redis Cluster, so that all Redis charts have it in one place.
-    "hooks/questions/releases/src/inventory.rs": 1,
+    # Copies `hook.image` in order to compare two revisions without it.
+    "hooks/operations/guards/src/rollout.rs": 1,
     # These two derive values as the templates do.
     "src/model/src/fields/certificates.rs": 2,
     "src/model/src/fields/volume_size.rs": 1,

@@ -177,9 +177,13 @@ impl HelmRollout {
         let old = self.applied_desired()?;
         let mut new = self.desired.values.clone();
         new["hook"]["image"] = old.values["hook"]["image"].clone();
-        // Under Argo CD, the upgrade of a 0.1.0 release must set this in order to change nothing else.
         if old.chart_version != self.desired.chart_version {
-            new["platform"]["legacyDefaults"] = old.values["platform"]["legacyDefaults"].clone();
+            // Publishing sets the first to the version's manual. Under Argo CD, the oldest releases must set the second.
+            for field in ["/alerts/runbookUrl", "/platform/legacyDefaults"] {
+                if let Some((new, old)) = new.pointer_mut(field).zip(old.values.pointer(field)) {
+                    new.clone_from(old);
+                }
+            }
         }
         (new == old.values).then_some(old)
     }
@@ -225,8 +229,8 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_chart_update_may_state_the_legacy_defaults() {
-        let values = |mode| json!({"hook": {"image": 1}, "platform": {"legacyDefaults": mode}});
+    fn a_chart_update_may_state_the_legacy_defaults_and_link_another_manual() {
+        let values = |mode| json!({"hook": {"image": 1}, "platform": {"legacyDefaults": mode}, "alerts": {"runbookUrl": mode}});
         for (version, expected) in [("0.8.0", true), ("0.1.0", false)] {
             let mut rollout = example(1, &values("Enabled"));
             rollout.desired.chart_version = version.to_owned();

@@ -10,7 +10,7 @@ use crate::steps::{ObjectKind, TargetObject};
 
 impl HelmRollout {
     /// Whether a restart would lose the only copy of the data.
-    fn is_volatile(&self, workload: &DeclaredStatefulSet) -> bool {
+    pub(super) fn is_volatile(&self, workload: &DeclaredStatefulSet) -> bool {
         let is_unsaved = self.storage(workload).mode().is(StorageMode::EmptyDir)
             || (workload.component == "server" && self.desired.view().persistence().is_volatile());
         is_unsaved && workload.replicas == 1 && matches!(workload.component, "server" | "broker")

@@ -39,6 +39,25 @@ fn ignore_hook_image(spec: &mut PodSpec) {
     }
 }
 
+/// Removes what is not worth the only copy of a server's data: the probes, and the spelling of the default registry.
+fn ignore_probes_and_spelling(spec: &mut PodSpec) {
+    for container in containers(spec) {
+        (
+            container.startup_probe,
+            container.liveness_probe,
+            container.readiness_probe,
+        ) = Default::default();
+        let variables = container.env.get_or_insert_default();
+        variables.retain(|variable| variable.name != "MIDSHIPS_RARE_PROBES");
+        if let Some(image) = &mut container.image {
+            *image = image
+                .trim_start_matches("docker.io/")
+                .trim_start_matches("library/")
+                .to_owned();
+        }
+    }
+}
+
 /// Removes the [`SCALE_DOWN`] annotation from a template, and returns it.
 fn take_scale_down(template: &mut PodTemplateSpec) -> Option<String> {
     let metadata = template.metadata.get_or_insert_default();
@@ -46,13 +65,19 @@ fn take_scale_down(template: &mut PodTemplateSpec) -> Option<String> {
     annotations.remove(SCALE_DOWN)
 }
 
-fn is_equivalent(mut templates: [PodTemplateSpec; 2]) -> bool {
+fn is_equivalent(mut templates: [PodTemplateSpec; 2], is_volatile: bool) -> bool {
     // Two StatefulSet revisions always differ. If their pod templates parse as equal, the
     // difference is in a field that this program does not know, so they do not count as equivalent.
     let differs = templates[0] != templates[1];
     for template in &mut templates {
         take_scale_down(template);
         template.spec.iter_mut().for_each(ignore_hook_image);
+        if is_volatile {
+            template
+                .spec
+                .iter_mut()
+                .for_each(ignore_probes_and_spelling);
+        }
     }
     differs && templates[0] == templates[1]
 }
@@ -71,9 +96,12 @@ pub(crate) fn relabel(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Ve
             .zip(live.templates.get(*next))
             .filter(|_| is_ready(pod));
         rollout.rendering.keeps_pods
-            && rollout.workload(*set).is_some()
-            && (is_skipped
-                || templates.is_some_and(|(old, new)| is_equivalent([old.clone(), new.clone()])))
+            && rollout.workload(*set).is_some_and(|workload| {
+                is_skipped
+                    || templates.is_some_and(|(old, new)| {
+                        is_equivalent([old.clone(), new.clone()], rollout.is_volatile(workload))
+                    })
+            })
     });
     let targets = kept.map(|(set, pod, next)| {
         let mut target = TargetObject::new(ObjectKind::Pod, pod);
@@ -117,7 +145,7 @@ mod tests {
     }
 
     fn same(old: Value, new: Value) -> bool {
-        is_equivalent([parse(old), parse(new)])
+        is_equivalent([parse(old), parse(new)], false)
     }
 
     #[test]
@@ -136,6 +164,24 @@ mod tests {
         let mut newer = pod("redis:7", "1");
         newer["spec"]["fieldOfALaterKubernetes"] = json!(true);
         assert!(!same(pod("redis:7", "1"), newer));
+    }
+
+    #[test]
+    fn the_only_copy_is_not_restarted_for_probes_or_the_spelling_of_its_image() {
+        let old = json!({"spec": {"containers": [{"image": "library/redis:7", "startupProbe": {"periodSeconds": 2}}]}});
+        for (image, expected) in [
+            ("docker.io/library/redis:7", true),
+            ("docker.io/library/redis:8", false),
+            ("mirror/redis:7", false),
+        ] {
+            let new = json!({"spec": {"containers": [{"image": image, "env": [{"name": "MIDSHIPS_RARE_PROBES"}]}]}});
+            assert!(!same(old.clone(), new.clone()));
+            assert_eq!(
+                is_equivalent([parse(old.clone()), parse(new)], true),
+                expected,
+                "{image}"
+            );
+        }
     }
 
     #[test]
