@@ -47,6 +47,11 @@ fn planted(word: &str) -> Vec<Value> {
         pod(
             json!({"sidecars": [{"name": "a", "image": "b", "args": [format!("--api-key={secret}")]}]}),
         ),
+        pod(json!({"env": {"DB_KEY": secret}})),
+        pod(json!({"env": [format!("DB_KEY={secret}")]})),
+        pod(
+            json!({"sidecars": [{"name": "a", "image": "b", "args": ["redis-cli", "-a", secret, "-redis.password", secret]}]}),
+        ),
         pod(json!({"annotations": {"hook": format!("https://hooks.slack.com/services/{secret}")}})),
         json!({"tuning": {"configuration": {"requirepass": secret}}}),
         json!({"authentication": {"password": secret}}),
@@ -169,6 +174,17 @@ fn no_output_has_a_secret_and_helm_gets_what_was_previewed() {
         );
         fs::remove_file(home.join("error")).unwrap();
     }
+    masks_flags_and_compares_the_applied_values(home);
+}
+
+fn masks_flags_and_compares_the_applied_values(home: &Path) {
+    for command in ["upgrade r", "install new redis"] {
+        let (_, said) = run(home, &format!("{command} --set a=b,hunter2"), &[]);
+        assert!(
+            said.contains("--set") && !said.contains("hunter2"),
+            "{said}"
+        );
+    }
 
     let (old, new) = (json!({}), json!({"tuning": {"maxClients": 99}}));
     for (number, values) in [(1, &old), (2, &new)] {
@@ -183,6 +199,15 @@ fn no_output_has_a_secret_and_helm_gets_what_was_previewed() {
     assert_eq!(
         fs::read_to_string(home.join("given")).unwrap(),
         format!("{new}\n")
+    );
+    let (_, said) = run(
+        home,
+        "upgrade r --dry-run --post-renderer cat --post-renderer-args=--token=hunter2",
+        &[],
+    );
+    assert!(
+        said.contains("RENDERER_ARGUMENT_1") && !said.contains("hunter2"),
+        "{said}"
     );
     store(home, 2, &old);
     let (code, said) = run(home, "upgrade r --yes", &[]);

@@ -6,12 +6,15 @@
 use std::ops::Range;
 use std::sync::LazyLock;
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use midships_model::rules::Finding;
 use regex::Regex;
 use serde_json::Value;
 
 /// The endings of keys and variable names whose value is a credential.
-const NAMES: &str = r"(?:pass(?:words?|wd|phrase)?|masterauth|primaryauth|token|cookie|authorization|[_.-]secret|(?:secret_?(?:access_?)?|private_?|api[_-]?)key)";
+const NAMES: &str = r"(?:pass(?:words?|wd|phrase)?|masterauth|primaryauth|cli_auth|client_?secret|[?&]sig|token|cookie|authorization|[_.-]secret|(?:secret_?(?:access_?)?|private_?|api[_-]?)key)";
+/// The programs that take a password after `-a`.
+const CLIENT: &str = "(?:redis|valkey)-cli";
 /// The shortest secret that is also masked where it is only quoted. A shorter one occurs in any message.
 const SHORTEST: usize = 4;
 
@@ -21,7 +24,7 @@ static NAME: Pattern = LazyLock::new(|| Regex::new(&format!("(?i){NAMES}$")).ok(
 /// Matches the text before a credential: a key, an `env` entry, a flag or a Redis directive.
 static PREFIX: Pattern = LazyLock::new(|| {
     let key = format!(r#"{NAMES}["']?(?:[ \t]*[:=]|,?\s*["']?value["']?:)"#);
-    let flag = format!(r#"--[\w.-]*{NAMES}["']?(?:,|\s+- | )"#);
+    let flag = format!(r#"(?:\B--?[\w.-]*{NAMES}|{CLIENT}(?s:.){{0,200}}?\B-a)["']?(?:,|\s+- | )"#);
     Regex::new(&format!(
         r"(?i)(?:{key}|{flag}|(?:requirepass|masterauth) )[ \t]*"
     ))
@@ -30,6 +33,8 @@ static PREFIX: Pattern = LazyLock::new(|| {
 static COLLECTION: Pattern =
     LazyLock::new(|| Regex::new(r#"\b(stringData|data|env|httpHeaders)["']?:[ \t]*"#).ok());
 static VALUE: Pattern = LazyLock::new(|| Regex::new(r#"\bvalue["']?:[ \t]*"#).ok());
+static ASSIGNMENT: Pattern = LazyLock::new(|| Regex::new(r"\w=").ok());
+static IS_CLIENT: Pattern = LazyLock::new(|| Regex::new(CLIENT).ok());
 static SECRET_KIND: Pattern = LazyLock::new(|| Regex::new(r#"\bkind["']?:\s*["']?Secret\b"#).ok());
 static QUOTED: Pattern =
     LazyLock::new(|| Regex::new(r#"^(?:"(?:[^"\\]|\\.)*"|'(?:[^']|'')*')"#).ok());
@@ -37,8 +42,10 @@ static QUOTED: Pattern =
 static EMBEDDED: Pattern = LazyLock::new(|| {
     Regex::new(concat!(
         r"://[^\s:/@]*:([^\s/]+)@",
+        // A password can have a slash, but not after what may be a port.
+        r#"|://[^\s:/@]*:(\d*[^\s/\d"',][^\s@"',]*)@"#,
         r#"|:/[^\s"']*/(?:hook|hooks\.slack\.com/services|webhookb2)/([^\s"']+)"#,
-        r#"|(?:\bon|\brules["']?:|\buser)[^\n>]*[ "']>([^\s"'>+-][^\s"']*)"#
+        r#"|(?:\bon|\brules["']?:|\buser)[^\n>]*[ "']>([^\s"'>+-](?:[^\n"']* [<>])?[^\s"']*)"#
     ))
     .ok()
 });
@@ -66,7 +73,13 @@ fn secrets(text: &str) -> Vec<Range<usize>> {
         match &key[1] {
             "data" if !has_secret => {}
             "data" | "stringData" => found.push(content()),
-            _ => found.extend(values_after(&VALUE, content())),
+            // Variables are often written by mistake as a mapping, or as a list of assignments.
+            "env" if is_without_names(&text[content()]) => found.push(content()),
+            _ => found.extend(
+                [&VALUE, &ASSIGNMENT]
+                    .into_iter()
+                    .flat_map(|it| values_after(it, content())),
+            ),
         }
     }
     found.extend(embedded(text));
@@ -82,6 +95,11 @@ fn secrets(text: &str) -> Vec<Range<usize>> {
     found
 }
 
+/// Whether this is a collection with content, but without the `name` that Kubernetes requires of an entry.
+fn is_without_names(text: &str) -> bool {
+    text.starts_with(['{', '[', '\r', '\n']) && text.contains([':', '=']) && !text.contains("name")
+}
+
 fn embedded(text: &str) -> impl Iterator<Item = Range<usize>> {
     let matches = EMBEDDED.iter().flat_map(|it| it.captures_iter(text));
     matches.filter_map(|it| Some(it.iter().skip(1).flatten().next()?.range()))
@@ -93,6 +111,8 @@ fn value_at(text: &str, start: usize) -> Range<usize> {
     let before = before.rsplit('\n').next().unwrap_or_default();
     let mut lines = after.split_inclusive('\n');
     let line = lines.next().unwrap_or_default();
+    // A generated password can begin with a brace too.
+    let is_mapping = line.starts_with('{') && (line.contains([':', '}']) || line.trim() == "{");
     let length = if let Some(quoted) = QUOTED.as_ref().and_then(|quoted| quoted.find(line)) {
         quoted.len()
     } else if line.starts_with(['|', '>']) {
@@ -100,7 +120,7 @@ fn value_at(text: &str, start: usize) -> Range<usize> {
         let indent = " ".repeat(depth + 1);
         let block = lines.take_while(|line| line.starts_with(&indent) || line.trim().is_empty());
         line.len() + block.map(str::len).sum::<usize>()
-    } else if line.starts_with(['{', '#']) {
+    } else if line.starts_with('#') || is_mapping {
         0
     } else if before.contains('{') && !line.starts_with('[') {
         line.find([',', '}']).unwrap_or(line.len())
@@ -190,7 +210,12 @@ impl Masker {
             && ["authentication.", "accessControl."]
                 .iter()
                 .any(|group| path.contains(group));
+        let is_variable = path.split_once(".pod.env").is_some_and(|(_, rest)| {
+            rest.is_empty()
+                || (rest.starts_with('.') && rest != ".name" && !rest.starts_with(".valueFrom"))
+        });
         let is_secret = (matches(&NAME, key) && !is_reference)
+            || is_variable
             || [".stringData.", ".secretData."]
                 .iter()
                 .any(|part| path.contains(part))
@@ -213,16 +238,15 @@ impl Masker {
             }
             Value::Array(items) => {
                 // The argument after a flag such as `--password` is that flag's value.
-                let flags = [None].into_iter().chain(
-                    items
-                        .iter()
-                        .map(|item| item.as_str().filter(|it| it.starts_with("--"))),
-                );
-                let items = items.iter().zip(flags);
+                let has_client =
+                    (items.iter().filter_map(Value::as_str)).any(|it| matches(&IS_CLIENT, it));
+                let flags = items.iter().map(|item| match item.as_str()? {
+                    "-a" if has_client => Some("--password"),
+                    flag => (flag.starts_with('-') && matches(&NAME, flag)).then_some(flag),
+                });
+                let items = items.iter().zip([None].into_iter().chain(flags));
                 items
-                    .map(|(item, flag)| {
-                        self.value(flag.filter(|it| matches(&NAME, it)).unwrap_or(path), item)
-                    })
+                    .map(|(item, flag)| self.value(flag.unwrap_or(path), item))
                     .collect()
             }
             Value::String(text) if is_secret && !text.is_empty() => self.mask(text).into(),
@@ -241,12 +265,17 @@ impl Masker {
     #[must_use]
     pub fn message(&mut self, text: &str) -> String {
         let mut lines: Vec<_> = (self.0.iter().enumerate())
-            .flat_map(|(index, secret)| secret.lines().map(move |line| (line.trim(), index + 1)))
+            .flat_map(|(index, secret)| {
+                // Kubernetes quotes the `stringData` of a Secret in base64.
+                let encoded = (secret.len() >= SHORTEST).then(|| BASE64_STANDARD.encode(secret));
+                let lines = secret.lines().map(|line| line.trim().to_owned());
+                lines.chain(encoded).map(move |line| (line, index + 1))
+            })
             .filter(|(line, _)| line.len() >= SHORTEST)
             .collect();
         lines.sort_by_key(|(line, _)| usize::MAX - line.len());
         let text = (lines.into_iter()).fold(text.to_owned(), |text, (line, number)| {
-            text.replace(line, &format!("[secret {number}]"))
+            text.replace(&line, &format!("[secret {number}]"))
         });
         self.replace(&text, embedded(&text).collect::<Vec<_>>())
     }
@@ -322,10 +351,20 @@ mod tests {
                 "requirepass ab\ndefault_pass = c",
                 "requirepass **\ndefault_pass = *",
             ),
+            ("url: https://me:a/b@host/x", "url: https://me:***@host/x"),
+            ("password: {ab", "password: ***"),
+            ("rules: on >a +get >b +set", "rules: on >* **** ** +set"),
             ("uri: amqp://me:a@b@host/x", "uri: amqp://me:***@host/x"),
         ] {
             assert_eq!(source(text), expected);
         }
+    }
+
+    #[test]
+    fn a_message_does_not_show_a_secret_in_base64() {
+        let mut masker = Masker::default();
+        drop(masker.value("password", &"hunter2".into()));
+        assert_eq!(masker.message("x: aHVudGVyMg=="), "x: [secret 1]");
     }
 
     #[test]

@@ -62,6 +62,7 @@ pub mod fields;
 #[cfg(test)]
 mod in_place_tests;
 pub mod input;
+pub mod job_result;
 pub mod midships_console;
 pub mod model;
 pub mod monitoring;
@@ -77,6 +78,7 @@ pub mod risk;
 pub mod rocketmq;
 pub mod rocketmq_topic_transfer;
 pub mod rules;
+pub mod shell;
 mod stored;
 pub mod tls_change;
 pub mod version;

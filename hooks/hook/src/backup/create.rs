@@ -14,6 +14,7 @@ use midships_engine::step::Problem;
 use midships_engine::task::{TaskHandle, TaskOptions};
 use midships_engine::world::StoredJournal;
 use midships_model::backup as values;
+use midships_model::job_result::JobResult;
 use midships_model::redis::cluster_standby;
 use midships_model::redis::replication::Role;
 
@@ -24,7 +25,7 @@ use crate::families::redis;
 use crate::input::arguments::SecretMounts;
 use crate::output::context::job_name;
 use crate::output::failure::Failure;
-use crate::output::log::format_problem;
+use crate::output::log::{self, format_problem};
 use crate::tasks::job::{LOCAL_PATIENCE, ReleaseSettings, expect_progress, note, succeeded};
 use crate::tasks::storage;
 use crate::tasks::subject::BackupOrRestoreServers;
@@ -262,6 +263,7 @@ impl BackupRequest {
                 format_problem(&problem)
             ));
         }
+        log::result(&JobResult::CreatedBackup(manifest.id.clone()));
         summary(&manifest, unit)
     }
 }

@@ -9,6 +9,7 @@ use midships_engine::step::Problem;
 use midships_engine::task::TaskHandle;
 use midships_model::backup::Backup;
 use midships_model::backup::location::StoreType;
+use midships_model::job_result::JobResult;
 
 use crate::output::context::job_name;
 use crate::tasks::job::ReleaseHandle;
@@ -100,17 +101,16 @@ fn run_job(control: &TaskHandle, target: &ReleaseHandle) -> Result<String, Probl
                 log,
                 exit_code: Some(code),
             } => {
-                let reason = || {
-                    let refusal = log
-                        .lines()
-                        .rfind(|line| line.contains("Refused"))
-                        .map(str::to_owned);
-                    refusal.or_else(|| target.out_of_memory(&job))
+                return match JobResult::split(&log).0.pop() {
+                    Some(JobResult::CreatedBackup(id)) if code == 0 => Ok(id),
+                    Some(JobResult::Problem(why)) => Err(failed(&why)),
+                    _ => Err(failed(
+                        target
+                            .out_of_memory(&job)
+                            .as_deref()
+                            .unwrap_or("see its log"),
+                    )),
                 };
-                return created_id(&log)
-                    .filter(|_| code == 0)
-                    .map(str::to_owned)
-                    .ok_or_else(|| failed(reason().as_deref().unwrap_or("see its log")));
             }
             JobPodState::Pending(why) if began.elapsed() > START_TIMEOUT => {
                 return Err(failed(&why));
@@ -119,8 +119,4 @@ fn run_job(control: &TaskHandle, target: &ReleaseHandle) -> Result<String, Probl
             JobPodState::Pending(_) | JobPodState::Started { .. } => {}
         }
     }
-}
-
-fn created_id(log: &str) -> Option<&str> {
-    Some(log.rsplit_once("created backup ")?.1.split_once(':')?.0)
 }

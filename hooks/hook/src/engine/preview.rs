@@ -3,6 +3,7 @@
 use midships_engine::runner;
 use midships_engine::step::{Operation, PlanningOutcome, Step};
 use midships_engine::world::{Interrupted, RunnerIo};
+use midships_model::job_result::JobResult;
 
 use super::adapter::Adapter;
 use super::world::RealWorld;
@@ -39,6 +40,7 @@ where
         log::say(&format!(
             "a run would first finish or roll back this unfinished plan:\n{open}"
         ));
+        log::result(&JobResult::UnfinishedPlan);
     }
     let (mut exit, patience) = (Exit::Done, admission::limit().unwrap_or_default());
     for operation in operations {
@@ -50,10 +52,17 @@ where
             planning = runner::plan_once(world, operation.as_ref())?;
         }
         let (name, phase) = (operation.name(), operation.identity().phase);
-        log::say(&format!(
-            "{name} ({phase}): {}",
-            describe_planning(&planning)
-        ));
+        match &planning {
+            PlanningOutcome::Nothing { .. } | PlanningOutcome::Absent { .. }
+                if log::has_reader() => {}
+            PlanningOutcome::Refused(problem) if log::has_reader() => {
+                log::result(&JobResult::Problem(format_problem(problem)));
+            }
+            _ => log::say(&format!(
+                "{name} ({phase}): {}",
+                describe_planning(&planning)
+            )),
+        }
         if matches!(planning, PlanningOutcome::Refused(_)) {
             exit = Exit::Refused;
         }

@@ -3,6 +3,7 @@
 use midships_client_kubernetes::diagnosis::PodStartProblem;
 use midships_engine::report::Outcome;
 use midships_engine::step::Problem;
+use midships_model::job_result::JobResult;
 
 use super::clock::Clock;
 use super::exit::Exit;
@@ -56,6 +57,9 @@ impl Failure {
 
     /// Logs the failure and returns the exit code.
     pub(crate) fn conclude(self, clock: Clock, note: Option<&str>) -> Exit {
+        if let Some(problem) = self.problem() {
+            log::result(&JobResult::Problem(log::format_problem(problem)));
+        }
         let (outcome, findings) = match self {
             Self::Usage(why) => {
                 log::complain(&why);
@@ -65,6 +69,7 @@ impl Failure {
                 log::line(clock.now(), &why);
                 return Exit::Crash;
             }
+            Self::Refused(_) if job_name().is_none() && log::has_reader() => return Exit::Refused,
             Self::Refused(problem) if job_name().is_none() => {
                 log::line(clock.now(), &Outcome::Refused(problem).to_string());
                 return Exit::Refused;

@@ -4,6 +4,7 @@ use std::io::Write;
 
 use jiff::Timestamp;
 use midships_engine::step::{Moment, Problem};
+use midships_model::job_result::{self, JobResult};
 
 use super::clock::Clock;
 
@@ -21,6 +22,18 @@ pub(crate) fn note(text: &str) {
 pub(crate) fn say(text: &str) {
     // Ignore a closed pipe, which must not stop an operation.
     let _ = writeln!(std::io::stdout(), "{text}");
+}
+
+/// Whether a program reads this log, and has asked for results.
+pub(crate) fn has_reader() -> bool {
+    std::env::var_os(job_result::VARIABLE).is_some()
+}
+
+/// Reports a result to the program that reads this log, if there is one.
+pub(crate) fn result(result: &JobResult) {
+    if has_reader() {
+        say(&serde_json::json!(result).to_string());
+    }
 }
 
 /// Writes a line to standard error.

@@ -92,15 +92,7 @@ pub(super) fn suggest_next(chart: &Path, selection: &str, printer: &mut Printer<
 
 /// Quotes a path or an argument for use in a suggested command.
 pub(super) fn shell_word(word: impl AsRef<OsStr>) -> String {
-    let text = word.as_ref().display().to_string();
-    if text
-        .chars()
-        .all(|character| character.is_alphanumeric() || "/._-=:".contains(character))
-    {
-        text
-    } else {
-        format!("'{}'", text.replace('\'', r"'\''"))
-    }
+    midships_model::shell::quote(&word.as_ref().to_string_lossy())
 }
 
 fn abbreviate_paths(paths: &[String]) -> String {

@@ -42,11 +42,7 @@ impl Client {
                 let pod = without_retries(job);
                 edit(arguments(pod));
                 if let Some(name) = variable {
-                    container(pod).env.get_or_insert_default().push(EnvVar {
-                        name: name.to_owned(),
-                        value: Some("1".to_owned()),
-                        value_from: None,
-                    });
+                    switch_on(container(pod), name);
                 }
             })
             .await?;
@@ -71,7 +67,7 @@ impl Client {
     }
 
     /// Like [`Client::start_job`], on behalf of the running Job `parent` and with one more
-    /// argument. The new Job uses the parent's image, because that image supports the argument. It
+    /// argument. The new Job reports its results, and uses the parent's image, because that image supports the argument. It
     /// runs on the parent's node if the two Jobs share a PVC.
     ///
     /// # Errors
@@ -300,6 +296,7 @@ fn place_beside(pod: &mut PodSpec, parent: PodSpec, argument: &str) {
             .args
             .get_or_insert_default()
             .push(argument.to_owned());
+        switch_on(container, midships_model::job_result::VARIABLE);
         // Find the hook image in the parent Job. If that Job runs in the server's image, only the
         // init container that copies the hook binary has the hook image.
         let mut containers = parent
@@ -316,6 +313,14 @@ fn place_beside(pod: &mut PodSpec, parent: PodSpec, argument: &str) {
             );
         }
     }
+}
+
+fn switch_on(container: &mut Container, variable: &str) {
+    container.env.get_or_insert_default().push(EnvVar {
+        name: variable.to_owned(),
+        value: Some("1".to_owned()),
+        value_from: None,
+    });
 }
 
 fn condition(status: PodStatus) -> Option<String> {

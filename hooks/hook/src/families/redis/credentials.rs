@@ -8,6 +8,7 @@ use midships_model::redis::authentication::PREVIOUS_PASSWORD_KEY;
 
 use super::tls;
 use crate::input::arguments::SecretMounts;
+use crate::output::log;
 
 /// The name of the mounted file with the password.
 const PASSWORD: &str = "password";
@@ -35,10 +36,14 @@ pub(crate) fn read(directory: Option<&Path>) -> Result<Option<Credentials>, Prob
             "the file `{PASSWORD}` in {} is missing or empty",
             directory.display()
         ),
-        remedy: format!(
-            "check the password Secret, or pass --credentials a directory with the file \
-             `{PASSWORD}` (and `{USER}` for a user other than `default`)"
-        ),
+        remedy: if log::has_reader() {
+            "check the password Secret".to_owned()
+        } else {
+            format!(
+                "check the password Secret, or pass --credentials a directory with the file \
+                 `{PASSWORD}` (and `{USER}` for a user other than `default`)"
+            )
+        },
     })?;
     Ok(Some(Credentials {
         user: read(USER),

@@ -16,20 +16,9 @@ use super::finding::Remedy;
 use super::observation::ReleaseSnapshot;
 use super::rendered::RenderedObject;
 
-/// Quotes a word for a POSIX shell if it needs that.
+/// Quotes a word from the cluster, whose control characters must not reach the terminal.
 pub(super) fn quote(word: &str) -> String {
-    if !word.is_empty()
-        && word
-            .chars()
-            .all(|it| it.is_ascii_alphanumeric() || "-_./:=@,".contains(it))
-    {
-        word.to_owned()
-    } else {
-        format!(
-            "'{}'",
-            word.replace(char::is_control, "?").replace('\'', r"'\''")
-        )
-    }
+    midships_model::shell::quote(&word.replace(char::is_control, "?"))
 }
 
 /// Returns the `--kubeconfig` and context flags for the context `named`, or else for the caller's.

@@ -1,13 +1,13 @@
 //! Reads a release's Helm history, and keeps an upgrade from silently reverting a failed one.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::PathBuf;
 
-use midships_generate::read_yaml;
 use serde_json::Value;
 
-use super::tools::{ClusterCommandBuilder, items, parse_json_output, problem, text, try_output};
+use super::tools::{
+    ClusterCommandBuilder, documents, items, parse_json_output, problem, text, try_output,
+};
 use crate::arguments::SetFlags;
 use crate::commands::Error;
 use crate::set_values::{self, ValueSyntax};
@@ -96,10 +96,7 @@ pub(crate) fn require_no_revert(
 
 /// The dotted paths of the values that the command line sets. Helm has already accepted them.
 pub(crate) fn paths_set_by(files: &[PathBuf], flags: &SetFlags) -> Vec<String> {
-    let files = files
-        .iter()
-        .filter_map(|path| read_yaml(&midships_generate::decode(&fs::read(path).ok()?).0).ok());
-    let mut layers: Vec<Value> = files.flat_map(|(documents, _)| documents).collect();
+    let mut layers: Vec<Value> = documents(files).collect();
     let mut paths = Vec::new();
     for (_, arguments, syntax) in flags.in_order() {
         for settings in arguments

@@ -8,10 +8,13 @@ use std::thread::{self, sleep};
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
+use snafu::ResultExt;
+use std::io::Seek;
 
 use super::interrupt;
 use super::tools::{ClusterCommandBuilder, not_started, text, try_output};
 use crate::commands::Error;
+use crate::commands::WriteSnafu;
 use crate::printer::Printer;
 
 /// The name prefix of every image that is loaded into the nodes.
@@ -30,6 +33,8 @@ pub(crate) struct HelmRun {
     pub has_succeeded: bool,
     /// The problem and its fix, if a hook Job has failed.
     pub job_failure: Vec<String>,
+    /// What Helm wrote to standard error. It can quote secrets.
+    pub errors: String,
     /// The lines of the Jobs' logs that were shown.
     pub shown: BTreeSet<String>,
 }
@@ -46,6 +51,11 @@ impl HelmRun {
         let mut logs = JobLogs::new(tools, release, jobs);
         last_check()?;
         interrupt::check()?;
+        let unwritable = || WriteSnafu {
+            path: std::env::temp_dir(),
+        };
+        let mut errors = tempfile::tempfile().with_context(|_| unwritable())?;
+        helm.stderr(errors.try_clone().with_context(|_| unwritable())?);
         let mut child = helm.spawn().map_err(|error| not_started(helm, &error))?;
         let began = Instant::now();
         let (mut polled, mut reported, mut last) = (began, began, String::new());
@@ -84,8 +94,12 @@ impl HelmRun {
         if !has_succeeded && interrupt::has_happened() {
             return Err(logs.after_interrupt());
         }
+        let errors = errors
+            .rewind()
+            .and_then(|()| std::io::read_to_string(errors));
         Ok(Self {
             has_succeeded,
+            errors: errors.unwrap_or_default(),
             job_failure: if has_succeeded {
                 Vec::new()
             } else {

@@ -1,18 +1,28 @@
 //! Keeps the secrets in the user's values out of the Helm commands and errors that are printed.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
-use midships_generate::{Masker, has_secret, read_yaml};
+use midships_generate::{Masker, has_secret};
 use serde_json::Value;
 
-use super::tools::{add_values, shell_command_line};
+use super::tools::{add_values, documents, shell_command_line};
 use crate::arguments::SetFlags;
+use crate::commands::Error;
 use crate::set_values::{self, SetFlagAssignment, ValueSyntax};
 
-/// The settings whose values are on the command line. Helm reports the flags that are malformed.
+/// Refuses a malformed flag, because Helm's error would quote it.
+pub(crate) fn require_well_formed(flags: &SetFlags) -> Result<(), Error> {
+    for (flag, arguments, syntax) in flags.in_order() {
+        for argument in arguments {
+            set_values::parse(argument, syntax).map_err(|problem| Error::Set { flag, problem })?;
+        }
+    }
+    Ok(())
+}
+
+/// The settings whose values are on the command line.
 fn literal_settings(flags: &SetFlags) -> Vec<SetFlagAssignment> {
     let flags = flags
         .in_order()
@@ -28,13 +38,7 @@ fn literal_settings(flags: &SetFlags) -> Vec<SetFlagAssignment> {
 
 /// A masker that knows the secrets in values files and flags.
 pub(crate) fn masker(files: &[PathBuf], flags: &SetFlags) -> Masker {
-    let texts = files
-        .iter()
-        .flat_map(fs::read)
-        .map(|bytes| midships_generate::decode(&bytes).0);
-    let documents = texts
-        .flat_map(|text| read_yaml(&text))
-        .flat_map(|(documents, _)| documents);
+    let documents = documents(files);
     let mut masker = Masker::default();
     for values in documents.chain([set_values::layer(&literal_settings(flags), &Value::Null)]) {
         drop(masker.value("", &values));

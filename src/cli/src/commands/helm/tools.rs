@@ -221,6 +221,17 @@ pub(crate) fn add_values(helm: &mut Command, files: &[PathBuf], flags: &SetFlags
     }
 }
 
+/// The documents in values files. Helm reports the files that are invalid, and only Helm may read a pipe.
+pub(crate) fn documents(files: &[PathBuf]) -> impl Iterator<Item = Value> {
+    let texts = files
+        .iter()
+        .filter(|path| path.is_file())
+        .flat_map(|path| read_text(path));
+    texts
+        .flat_map(|text| midships_generate::read_yaml(&text))
+        .flat_map(|(documents, _)| documents)
+}
+
 /// Values files in a form that Helm reads. Helm 4 splits a file at newline bytes, and so rejects UTF-16 or drops parts of it.
 pub(crate) struct ReadableValues {
     /// The user's files, with a UTF-8 copy in place of each UTF-16 file.

@@ -43,6 +43,7 @@ pub(crate) fn run(
 ) -> Result<CommandOutcome, Error> {
     let options = &with_chart(options, printer)?;
     check_arguments(options)?;
+    secrets::require_well_formed(&options.flags)?;
     let tools = ClusterCommandBuilder::select(&options.cluster)?;
     let name = options.release.as_str();
     printer.note(tools.heading(name));
@@ -84,9 +85,10 @@ pub(crate) fn run(
         printer.note(format_args!("Running {shown}"));
         interrupt::catch()?;
         let jobs = Revision::new(planned)?.hook_jobs();
-        if !progress::HelmRun::follow(&mut helm, &tools, (name, &jobs), &|| Ok(()), printer)?
-            .has_succeeded
-        {
+        let run = progress::HelmRun::follow(&mut helm, &tools, (name, &jobs), &|| Ok(()), printer)?;
+        let errors = secrets::masker(&options.values, &options.flags).message(&run.errors);
+        errors.lines().for_each(|line| printer.note(line));
+        if !run.has_succeeded {
             return Err(problem(format!(
                 "Helm failed; see its error above, and `{}`. Fix the cause and run this command again",
                 tools.plugin_command("doctor", name)

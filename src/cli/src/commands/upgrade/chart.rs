@@ -88,7 +88,10 @@ pub(crate) fn fetch(
                 .args(["pull", reference, "--destination"])
                 .arg(path)
                 .args(flags),
-        )?;
+        )
+        .map_err(|error| {
+            problem(midships_generate::Masker::default().message(&error.to_string()))
+        })?;
     }
     let archive = fs::read_dir(path)
         .context(ReadSnafu { path })?

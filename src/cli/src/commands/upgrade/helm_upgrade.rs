@@ -1,19 +1,18 @@
 //! Previews and runs `helm upgrade` for a release that Helm manages.
 
-use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::thread;
 
-use midships_generate::has_secret;
+use midships_generate::{Masker, has_secret};
 use midships_model::version::numbers;
 use serde_json::{Value, json};
-use snafu::ResultExt;
 
 use super::managed::AppliedChart;
 use super::preview::UpgradePreview;
 use super::{chart, effects, manifests, plan};
 use crate::arguments::UpgradeOptions;
+use crate::commands::Error;
 use crate::commands::helm::history::{self, History};
 use crate::commands::helm::progress::{HelmRun, without_time};
 use crate::commands::helm::revision::Revision;
@@ -22,7 +21,7 @@ use crate::commands::helm::tools::{
     ClusterCommandBuilder, ReadableValues, add_values, parse_json_output, problem, registry_flags,
     try_output,
 };
-use crate::commands::{Error, WriteSnafu};
+use crate::commands::output::shell_word;
 use crate::printer::Printer;
 use crate::set_values::{self, SetFlagAssignment};
 
@@ -367,11 +366,23 @@ impl<'a> HelmUpgrade<'a> {
             options.ca_file.as_deref(),
         ));
         helm.args(["--timeout", &self.timeout(planned)]);
-        secrets::command_line(helm, &options.values, &options.flags).replacen(
-            CHART,
-            &format!("\"$CHARTS/{name}\""),
-            1,
-        )
+        let mut line = secrets::command_line(helm, &options.values, &options.flags);
+        let arguments = json!(options.post_renderer_args);
+        let masked = Masker::default().value("", &arguments);
+        for (index, argument) in options.post_renderer_args.iter().enumerate() {
+            if masked[index] != arguments[index] {
+                let variable = format!(
+                    "\"--post-renderer-args=${{RENDERER_ARGUMENT_{}:?}}\"",
+                    index + 1
+                );
+                line = line.replacen(
+                    &shell_word(format!("--post-renderer-args={argument}")),
+                    &variable,
+                    1,
+                );
+            }
+        }
+        line.replacen(CHART, &format!("\"$CHARTS/{name}\""), 1)
     }
 
     /// Fails unless Helm has stored the values of the preview.
@@ -391,9 +402,11 @@ impl<'a> HelmUpgrade<'a> {
     }
 
     /// Masks the secrets that an error of Helm quotes from the stored or the new values.
-    fn masked(&self, error: &str) -> String {
+    fn masked(&self, error: &str, planned: &Value) -> String {
         let mut masker = secrets::masker(&self.options.values, &self.options.flags);
-        drop(masker.value("", self.applied.supplied()));
+        for values in [self.applied.supplied(), planned] {
+            drop(masker.value("", values));
+        }
         masker.message(helm_error(error))
     }
 
@@ -401,7 +414,7 @@ impl<'a> HelmUpgrade<'a> {
     fn dry_run(&self, helm: &mut Command) -> Result<Revision, Error> {
         let record = try_output(helm.args(["--dry-run=server", "--output=json"]))?;
         Revision::new(parse_json_output(
-            &record.map_err(|why| problem(self.masked(&why)))?,
+            &record.map_err(|why| problem(self.masked(&why, &Value::Null)))?,
         )?)
     }
 
@@ -409,11 +422,8 @@ impl<'a> HelmUpgrade<'a> {
     pub(crate) fn apply(&self, planned: &Revision, printer: &mut Printer<'_>) -> Result<(), Error> {
         let (tools, name) = (self.tools, self.options.release.as_str());
         let mut helm = self.helm_with(&self.chart, planned, "planned.json")?;
-        let path = self.scratch.join("helm.log");
-        let errors = File::create(&path).context(WriteSnafu { path: &path })?;
         helm.args(["--timeout", &self.timeout(planned)])
-            .stdout(Stdio::null())
-            .stderr(errors);
+            .stdout(Stdio::null());
         let unchanged = || {
             if History::read(tools, name)? == self.history {
                 return Ok(());
@@ -429,11 +439,11 @@ impl<'a> HelmUpgrade<'a> {
             &unchanged,
             printer,
         )?;
-        let errors = fs::read_to_string(path).unwrap_or_default();
+        let errors = run.errors;
         if !run.has_succeeded {
             let mut lines = run.job_failure;
             if lines.is_empty() {
-                lines.push(self.masked(&errors));
+                lines.push(self.masked(&errors, planned.supplied()));
             }
             return Err(problem(format!(
                 "the upgrade has failed:\n  {}\nFor the state of the release, run `{}`",

@@ -39,6 +39,7 @@ pub(crate) fn run(
     options: &UpgradeOptions,
     printer: &mut Printer<'_>,
 ) -> Result<CommandOutcome, Error> {
+    super::helm::secrets::require_well_formed(&options.flags)?;
     let (tools, name) = (
         ClusterCommandBuilder::select(&options.cluster)?,
         options.release.as_str(),

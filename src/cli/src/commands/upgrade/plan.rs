@@ -1,6 +1,6 @@
 //! Runs `midships-hook plan` for the pre-upgrade Job, in a short-lived pod.
 //!
-//! The pod has that Job's image, mounts and network access, so it works with every chart version and from a machine that reaches only the
+//! The pod has that Job's image, mounts and network access, so it works from a machine that reaches only the
 //! API server. It changes nothing. The Job's own ConfigMap and service account do not exist before the upgrade, so the pod gets its
 //! input from annotations, and runs as the post-upgrade Job.
 
@@ -9,9 +9,10 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use k8s_openapi::api::core::v1::{
-    ConfigMap, DownwardAPIVolumeFile, DownwardAPIVolumeSource, ObjectFieldSelector, Pod,
+    ConfigMap, DownwardAPIVolumeFile, DownwardAPIVolumeSource, EnvVar, ObjectFieldSelector, Pod,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use midships_model::job_result::{self, JobResult};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -43,32 +44,25 @@ pub(crate) struct JobPlan {
 
 impl JobPlan {
     fn parse(log: &str, exit_code: i64) -> Result<Self, Error> {
-        let lines = log
-            .lines()
-            .map(without_time)
-            .filter(|line| !line.contains("): nothing to do: "));
-        let (refusals, lines): (Vec<&str>, Vec<&str>) = lines.partition(|line| {
-            exit_code == REFUSED
-                && (line.contains("): would be refused: ") || line.starts_with("Refused: "))
+        let (results, lines) = JobResult::split(log);
+        let lines: Vec<_> = lines
+            .into_iter()
+            .map(|line| without_time(line).to_owned())
+            .collect();
+        let is_certain = !results.contains(&JobResult::UnfinishedPlan);
+        let refusals = results.into_iter().filter_map(|result| match result {
+            JobResult::Problem(why) if exit_code == REFUSED => Some(why),
+            _ => None,
         });
+        let refusals: Vec<_> = refusals.collect();
         if exit_code != 0 && refusals.is_empty() {
-            return Err(problem(format!(
-                "exit code {exit_code}: {}",
-                lines.last().unwrap_or(&"no log")
-            )));
+            let last = lines.last().map_or("no log", String::as_str);
+            return Err(problem(format!("exit code {exit_code}: {last}")));
         }
-        let reason = |line: &&str| {
-            let rest = line
-                .split_once("): would be refused: ")
-                .map(|(_, rest)| rest);
-            rest.or(line.strip_prefix("Refused: "))
-                .unwrap_or(line)
-                .to_owned()
-        };
         Ok(Self {
-            is_certain: !log.contains("this unfinished plan"),
-            refusals: refusals.iter().map(reason).collect(),
-            lines: lines.into_iter().map(str::to_owned).collect(),
+            lines,
+            refusals,
+            is_certain,
         })
     }
 }
@@ -127,9 +121,13 @@ fn pod(planned: &Revision, applied: &Value) -> Option<Pod> {
             .first_mut()
             .filter(|verb| *verb == "run")?,
     );
-    hook.env
-        .get_or_insert_default()
-        .retain(|variable| variable.name != "MIDSHIPS_JOB");
+    let variables = hook.env.get_or_insert_default();
+    variables.retain(|variable| variable.name != "MIDSHIPS_JOB");
+    variables.push(EnvVar {
+        name: job_result::VARIABLE.to_owned(),
+        value: Some("1".to_owned()),
+        value_from: None,
+    });
     let maps = planned
         .hooks
         .iter()
@@ -165,13 +163,10 @@ fn pod(planned: &Revision, applied: &Value) -> Option<Pod> {
     Some(pod)
 }
 
-/// Rewrites the messages about a mounted Secret, which `plan` words for a user who has passed its directory.
+/// Replaces the directory of each mounted Secret with its name.
 fn with_secret_names(log: &str, pod: &Pod) -> Option<String> {
     let spec = pod.spec.as_ref()?;
-    let lines = log
-        .lines()
-        .map(|line| line.split(", or pass --credentials").next().unwrap_or(line));
-    let mut log = lines.collect::<Vec<_>>().join("\n");
+    let mut log = log.to_owned();
     for mount in spec.containers.first()?.volume_mounts.iter().flatten() {
         let volume = spec
             .volumes
@@ -225,12 +220,13 @@ mod tests {
 
     #[test]
     fn only_the_exit_code_of_a_refusal_makes_one() {
-        let log = "a (before): nothing to do: fine\nb (before): 1 steps\n  1. drain\nc (before): would be refused: pod: down; start it";
+        let log = "b (before): 1 steps\n  1. drain\n{\"problem\":\"pod: down; start it\"}";
         let plan = JobPlan::parse(log, REFUSED).unwrap();
         assert_eq!(plan.lines, ["b (before): 1 steps", "  1. drain"]);
         assert_eq!(plan.refusals, ["pod: down; start it"]);
-        let plan = JobPlan::parse("2030-01-01T00:00:00Z Refused: a: b; c", REFUSED).unwrap();
-        assert_eq!(plan.refusals, ["a: b; c"]);
+        assert!(plan.is_certain);
+        let unfinished = json!(JobResult::UnfinishedPlan).to_string();
+        assert!(!JobPlan::parse(&unfinished, 0).unwrap().is_certain);
         assert!(JobPlan::parse(log, 75).is_err());
         assert!(JobPlan::parse("unknown output", REFUSED).is_err());
     }
