@@ -88,7 +88,7 @@ announce() {
   fi
 }
 
-# Whether the cluster has several servers, and none announces a host name. Servers before 7.0 drop every message that has one, so the hook
+# Whether the cluster has several servers, and no other announces a host name. Servers before 7.0 drop every message that has one, so the hook
 # Job sets the first after the last restart. A server with an empty volume asks its peers.
 may_have_old_peers() {
   members="$(cat "$nodes" 2>/dev/null || true)"
@@ -96,7 +96,7 @@ may_have_old_peers() {
     [ -z "$(echo "$members" | others)" ] || break
     members="$(ask_at "$peer.$MIDSHIPS_SERVERS" cluster nodes)"
   done
-  [ -n "$(echo "$members" | others)" ] && ! echo "$members" | grep -q '@[0-9]*,[^, ]'
+  [ -n "$(echo "$members" | others)" ] && ! echo "$members" | grep -v myself | grep -q '@[0-9]*,[^, ]'
 }
 
 # The identities of the other servers that stand in a list of servers.

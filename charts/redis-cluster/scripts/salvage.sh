@@ -33,7 +33,9 @@ write_manifest() {
     echo "file appendonly.aof.$next.incr.aof seq $next type i"
   } >"$manifest.part"
   [ ! -e "$manifest" ] || cp "$manifest" "$manifest.before-$(date +%s)"
+  flush "$manifest.part"
   mv "$manifest.part" "$manifest"
+  flush appendonlydir
 }
 
 # Sets $base to the newest usable base file.
@@ -91,6 +93,7 @@ salvage_data() {
 if [ -e /scripts/cluster.sh ] && . /scripts/cluster.sh && has_lost_nodes_file; then
   set_aside "$nodes"
   cat "$nodes_copy" >"$nodes"
+  flush "$nodes" /data/
   echo "starting with the role and the slots in $nodes_copy"
   exit 0
 fi

@@ -230,7 +230,11 @@ prepare_data() {
   # The server is about to move this file, so its recorded size no longer applies.
   [ ! -s "$single" ] || [ "$(major)" -lt 7 ] || rm -f "$had_aof"
   mark_files
-  # On a full volume the server must still start; without the record, the next start searches the AOF.
-  write_record "$last_databases" "$databases" || rm -f "$last_databases"
-  write_record "$last_disabled" "$(disabled_writes)" || rm -f "$last_disabled"
+  update_record "$last_databases" "$databases"
+  update_record "$last_disabled" "$(disabled_writes)"
+}
+
+# On a full volume the server must still start, so an outdated record is deleted. Without it, the next start searches the AOF.
+update_record() {
+  { [ -s "$1" ] && [ "$(cat "$1")" = "$2" ]; } || write_record "$1" "$2" || rm -f "$1"
 }

@@ -13,6 +13,7 @@ if [ $# -gt 0 ]; then
     exit 1
   fi
   : >/data/index-everything
+  sync /data/ 2>/dev/null || true
   echo 'restarting the broker to index its whole commit log'
   kill 1
   exit 0
@@ -25,6 +26,7 @@ kept="/data/before-$(date +%s)"
 mkdir -p "$kept"
 : >/data/store/abort
 [ ! -e /data/store/checkpoint ] || mv /data/store/checkpoint "$kept"
+sync /data/store 2>/dev/null || true
 damaged_queue_files | sed 's,/0[0-9]\{19\}$,,' | sort -u | while read -r queue; do
   place="$kept/${queue#/data/store/}"
   mkdir -p "${place%/*}"
@@ -32,3 +34,4 @@ damaged_queue_files | sed 's,/0[0-9]\{19\}$,,' | sort -u | while read -r queue; 
   echo "rebuilding $queue from the commit log; its files are kept in $place"
 done
 : >/data/reindex
+sync /data/ 2>/dev/null || true

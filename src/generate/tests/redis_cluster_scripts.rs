@@ -247,6 +247,9 @@ fn no_host_name_is_announced_to_peers_that_have_none() {
     }
     write(pod.root.path(), "data/nodes.conf", &list(""));
     assert!(pod.says("may_have_old_peers"));
+    let cut_off = list("").replacen("@16379", "@16379,a.servers", 1);
+    write(pod.root.path(), "data/nodes.conf", &cut_off);
+    assert!(pod.says("may_have_old_peers"), "only its own name");
 }
 
 #[test]

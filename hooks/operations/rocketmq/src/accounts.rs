@@ -6,9 +6,6 @@ use std::sync::LazyLock;
 
 use serde_json::{Value, json};
 
-use crate::view::BrokerSettings;
-use crate::vocabulary::Command;
-
 /// The prefix of the ACL resource that marks a user as declared by a release.
 pub const DECLARED_MARK: &str = "Topic:midships-declared-by-";
 const CLIENT_ACTIONS: [&str; 3] = ["Pub", "Sub", "Get"];
@@ -180,9 +177,9 @@ impl AccountTable {
         Self(accounts.collect())
     }
 
-    /// The commands that give a new broker of the same cluster the users that it lacks. A user without an ACL is left from an
+    /// The copies that give a new broker of the same cluster the users that it lacks. A user without an ACL is left from an
     /// interrupted copy.
-    pub(crate) fn copies(&self, target: &Self, [from, to]: [&str; 2]) -> Vec<Command> {
+    pub(crate) fn copies(&self, target: &Self, [from, to]: [&str; 2]) -> Vec<UserCopy> {
         let lacking = self.0.iter().filter(|(name, account)| {
             target
                 .0
@@ -194,7 +191,7 @@ impl AccountTable {
             .collect()
     }
 
-    /// The commands that let the users of a topic use it on another broker too. No key or ACL entry there is replaced. An error
+    /// The copies that let the users of a topic use it on another broker too. No key or ACL entry there is replaced. An error
     /// describes a user that the target has with another key, or with rights that cannot be extended.
     pub(crate) fn topic_copies(
         &self,
@@ -202,7 +199,7 @@ impl AccountTable {
         addresses: [&str; 2],
         topic: &str,
         groups: &[&str],
-    ) -> Vec<Result<Command, String>> {
+    ) -> Vec<Result<UserCopy, String>> {
         let topic = format!("Topic:{topic}");
         let resources: Vec<_> = groups
             .iter()
@@ -247,7 +244,10 @@ impl AccountTable {
                 !is_declared && there.acl.iter().all(|it| it.resource != entry.resource)
             });
             there.acl.extend(added.iter().cloned());
-            commands.push(if lacks(&there) {
+            // A copied denial could revoke what the target's user already has.
+            let would_revoke =
+                target.0.contains_key(name) && added.iter().any(|entry| !entry.allows);
+            commands.push(if would_revoke || lacks(&there) {
                 Err(format!(
                     "has the user {name} without its rights on the topic or its groups"
                 ))
@@ -259,29 +259,13 @@ impl AccountTable {
     }
 }
 
-fn copy([from, to]: [&str; 2], user: &str, is_super: bool, acl: Vec<AclEntry>) -> Command {
-    Command::CopyUser(UserCopy {
+fn copy([from, to]: [&str; 2], user: &str, is_super: bool, acl: Vec<AclEntry>) -> UserCopy {
+    UserCopy {
         from: from.to_owned(),
         to: to.to_owned(),
         user: user.to_owned(),
         is_super,
         acl,
-    })
-}
-
-impl BrokerSettings<'_> {
-    /// Whether the broker keeps users that can be listed and created, as from 5.3.
-    pub(crate) fn stores_users(&self) -> bool {
-        self.properties
-            .get("authenticationMetadataProvider")
-            .is_some_and(|it| !it.is_empty())
-    }
-
-    /// Whether the broker rejects clients without a valid key.
-    pub(crate) fn authenticates(&self) -> bool {
-        ["authenticationEnabled", "aclEnable"]
-            .iter()
-            .any(|key| self.properties.get(*key).is_some_and(|it| it == "true"))
     }
 }
 
@@ -341,9 +325,6 @@ mod tests {
             });
             let mut after = before.clone();
             for copy in copies {
-                let Command::CopyUser(copy) = copy else {
-                    panic!("{copy:?}")
-                };
                 assert!(
                     !copy.is_super
                         && copy
@@ -370,5 +351,34 @@ mod tests {
             }
         }
         assert!(made > 1_000, "{made}");
+    }
+
+    #[test]
+    fn a_copied_denial_never_revokes_a_right_on_the_target() {
+        let entry = |resource: &str, allows| AclEntry {
+            resource: resource.to_owned(),
+            actions: vec!["All".to_owned()],
+            allows,
+            ..AclEntry::default()
+        };
+        let table = |acl| {
+            AccountTable(
+                [(
+                    "shop".to_owned(),
+                    Account {
+                        acl,
+                        ..Account::default()
+                    },
+                )]
+                .into(),
+            )
+        };
+        let source = table(vec![entry("Topic:a", true), entry("Group:pay*", false)]);
+        let copies = |target| source.topic_copies(&target, ["old", "new"], "a", &[]);
+        assert!(matches!(
+            copies(table(vec![entry("Group:*", true)]))[..],
+            [Err(_)]
+        ));
+        assert!(matches!(copies(AccountTable::default())[..], [Ok(_)]));
     }
 }

@@ -64,6 +64,20 @@ pub struct BrokerSettings<'a> {
 }
 
 impl BrokerSettings<'_> {
+    /// Whether the broker keeps users that can be listed and created, as from 5.3.
+    pub(crate) fn stores_users(&self) -> bool {
+        self.properties
+            .get("authenticationMetadataProvider")
+            .is_some_and(|it| !it.is_empty())
+    }
+
+    /// Whether the broker rejects clients without a valid key.
+    pub(crate) fn authenticates(&self) -> bool {
+        ["authenticationEnabled", "aclEnable"]
+            .iter()
+            .any(|key| self.properties.get(*key).is_some_and(|it| it == "true"))
+    }
+
     /// The name server list that the broker is set to use.
     #[must_use]
     pub fn name_servers(&self) -> &str {

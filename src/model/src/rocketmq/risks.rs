@@ -9,12 +9,13 @@ use crate::risk::RiskKind::{DataLoss, Downtime, Precondition};
 use crate::risk::UpgradeAssessment;
 
 pub(super) fn assess(old: &Values, new: &Values, assessment: &mut UpgradeAssessment) {
-    // Server pods use the hook image (in an init container) only with TLS or load balancer
+    // Server pods use the hook image (in an init container) only with TLS, controllers or load balancer
     // addresses. Otherwise, changing the hook settings restarts nothing.
-    if new.tls.secret_name.is_empty() && new.outside.advertise != AdvertisedHostSource::LoadBalancer
-    {
+    let is_plain = new.tls.secret_name.is_empty()
+        && new.outside.advertise != AdvertisedHostSource::LoadBalancer;
+    if is_plain && !new.controllers.enabled {
         assessment.mark_online(&["hook"]);
-    } else if !new.proxy.enabled {
+    } else if is_plain || !new.proxy.enabled {
         assessment.mark_online(&["hook.image.repository", "hook.image.tag"]);
     }
     assess_image(

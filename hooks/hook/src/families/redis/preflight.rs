@@ -8,12 +8,8 @@ use midships_operations_redis::{DesiredRelease, Server};
 
 use crate::output::log;
 
-/// Refuses values that would silently lose writes or streams. The operations report servers that do not respond.
-pub(crate) async fn refusal(
-    client: &Client,
-    desired: &DesiredRelease,
-    disabled_commands: &[String],
-) -> Option<Problem> {
+/// Refuses a version that could lose the release's streams. The operations report servers that do not respond.
+pub(crate) async fn unsafe_streams(client: &Client, desired: &DesiredRelease) -> Option<Problem> {
     if desired.version.has_stream_bug() && !desired.requirements.allows_unsafe_streams {
         for shard in &desired.shards {
             if let Some(why) = streams(client, &shard.servers).await {
@@ -28,6 +24,15 @@ pub(crate) async fn refusal(
             }
         }
     }
+    None
+}
+
+/// Refuses values with which a standby would silently lose writes.
+pub(crate) async fn refusal(
+    client: &Client,
+    desired: &DesiredRelease,
+    disabled_commands: &[String],
+) -> Option<Problem> {
     let replication = &desired.requirements.replication;
     if replication.role == Role::Standby && !replication.primary_host.is_empty() {
         let primary = format!("{}:{}", replication.primary_host, replication.primary_port);

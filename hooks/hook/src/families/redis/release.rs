@@ -151,6 +151,11 @@ impl Release for DesiredRelease {
         }
         // Skip these checks if the Secrets cannot be read yet, because a parent chart may create
         // them in the same install.
+        if let Ok(client) = credentials::client(access)
+            && let Some(problem) = block_on(preflight::unsafe_streams(&client, self))?
+        {
+            return Err(problem.into());
+        }
         let Ok(client) = source::of_takeover(self).unwrap_or_else(|| credentials::client(access))
         else {
             return Ok(());

@@ -159,7 +159,10 @@ impl TablesArguments {
                         .iter()
                         .any(|key| settings.get(*key).is_some_and(|it| it == name))
                 };
-                self.restore(client, since, answer.version, is_own).await?;
+                if let Err(error) = self.restore(client, since, answer.version, is_own).await {
+                    log::say(&format!("cannot restore the newest topics yet: {error}"));
+                    return Err(error);
+                }
                 fs::remove_file(record)?;
             }
             (Some(1..), _, Some(changed)) => {

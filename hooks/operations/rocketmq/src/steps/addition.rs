@@ -329,7 +329,9 @@ pub(crate) fn missing_users(
     for broker in user_stores(addition, target, view) {
         commands.extend(
             view.accounts(from)?
-                .copies(view.accounts(&broker.address)?, [from, &broker.address]),
+                .copies(view.accounts(&broker.address)?, [from, &broker.address])
+                .into_iter()
+                .map(Command::CopyUser),
         );
     }
     Ok(commands)

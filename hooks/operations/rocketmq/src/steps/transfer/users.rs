@@ -84,7 +84,7 @@ pub(crate) fn copies(
                     &groups,
                 ) {
                     match copy {
-                        Ok(copy) => commands.push(copy),
+                        Ok(copy) => commands.push(Command::CopyUser(copy)),
                         Err(why) => {
                             if let Some(problem) = refusal(
                                 format!("it {why}"),
