@@ -60,6 +60,8 @@ pub struct ChartModel {
     rules: &'static [&'static [Rule]],
     /// The rules of [`ChartValues::ADVISORIES`].
     pub advisories: &'static [Rule],
+    /// Whether values fit the chart's values struct, without which no rule is checked.
+    pub fits: fn(&Value) -> bool,
     check: fn(&[Rule], &Value, Option<&HelmRelease>, &ChartDescription) -> Vec<Finding>,
     managed_keys: fn() -> Vec<(String, String)>,
     assess: fn(&Value, &Value, &mut UpgradeAssessment),
@@ -82,6 +84,7 @@ impl ChartModel {
             describe: describe::<V>,
             rules: V::RULES,
             advisories: V::ADVISORIES,
+            fits: |values| V::deserialize(values).is_ok(),
             check: check::<V>,
             managed_keys: V::managed_keys,
             assess: |old, new, assessment| {

@@ -586,7 +586,8 @@ mod tests {
             ("5", Some(5)),
             ("1.5Gi", Some(3 << 29)),
             ("", None),
-            ("99999999P", None),
+            // Kubernetes caps a quantity too.
+            ("99999999P", Some(1 << 63)),
         ] {
             assert_eq!(bytes(text), read, "{text}");
         }

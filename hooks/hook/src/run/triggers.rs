@@ -198,7 +198,6 @@ const PRE_UPGRADE_STOPPED: &[Stage] = &[
 const POST_STOP: &[Stage] = &[
     OwnHookObjects,
     AwaitStop,
-    UseConsent,
     RecordSuccess,
     RecordReconciled,
     Done("the release is stopped, and its volumes are kept"),

@@ -59,7 +59,7 @@ pub(crate) fn stored(objects: &[Value], key: &str) -> Value {
     serde_json::from_str(text.unwrap()).unwrap()
 }
 
-/// Renders valid values, and asserts that the hook receives what `merged` computes.
+/// Renders valid values, and asserts that the hook receives what `merged` computes, without Secrets.
 pub(crate) fn render(chart: &str, program: &str, root: &Path, values: &str) -> Vec<Value> {
     assert_eq!(
         validate(chart, values, None).unwrap(),
@@ -67,7 +67,10 @@ pub(crate) fn render(chart: &str, program: &str, root: &Path, values: &str) -> V
         "{chart}: {values}"
     );
     let objects = parse(&made(chart, program, root, values, &[]));
-    let expected = merged(chart, values).unwrap();
+    let mut expected = merged(chart, values).unwrap();
+    if let Some(Value::Array(manifests)) = expected.get_mut("extraManifests") {
+        manifests.retain(|manifest| manifest["kind"] != "Secret");
+    }
     assert_eq!(
         stored(&objects, "desired.json")["values"],
         expected,

@@ -100,7 +100,7 @@ fn a_resubmitted_hook_image_is_replaced_but_a_chosen_one_stays() {
         );
         for chosen in [
             "hook.image.tag=99.0.0",
-            "hook.image.tag=0.4.0,hook.image.repository=own/hook",
+            "hook.image.tag=mirrored,hook.image.repository=own/hook",
         ] {
             assert_eq!(render(&adapted, chosen), render(&plain, chosen));
         }

@@ -46,7 +46,7 @@ fn every_released_input_migrates_to_the_values_of_the_current_chart() {
     let (mut rendered, mut problems) = (BTreeMap::new(), BTreeMap::new());
     for fixture in fixtures {
         let read = |name: &str| fs::read_to_string(fixture.join(name));
-        // The first release wrote only `desired.json`.
+        // Of the two builds of 0.1.0, only fixtures with changed newer fields have more than `desired.json`.
         let mut keys: BTreeMap<String, String> = read("input.json").map_or_else(
             |_| BTreeMap::new(),
             |text| serde_json::from_str(&text).unwrap(),

@@ -51,8 +51,18 @@ brokers:
 hook: {image: {repository: '78', tag: '09'}}
 ",
         &[
-            "0123", "12:34", "1e5", "0775", "2024", "56:08", "1999", "2001", "777", "78:09",
-            "12345", "true",
+            "0123",
+            "docker.io/library/12:34",
+            "1e5",
+            "0775",
+            "2024",
+            "docker.io/library/56:08",
+            "1999",
+            "2001",
+            "777",
+            "docker.io/library/78:09",
+            "12345",
+            "true",
         ],
     ),
     (
@@ -60,7 +70,6 @@ hook: {image: {repository: '78', tag: '09'}}
         "
 imageRegistry: ''
 imagePullSecrets: ['0123']
-platform: {legacyDefaults: Enabled}
 nfs: {server: '1e9', path: /exports, mountOptions: ['true']}
 storageClass: {name: '1e5'}
 provisioner:
@@ -71,14 +80,21 @@ provisioner:
     topologySpread: [{topologyKey: '777', maxSkew: 1, whenUnsatisfiable: ScheduleAnyway}]
 ",
         &[
-            "0123", "1e9", "1e5", "12:34", "1999", "0775", "777", "12345", "true",
+            "0123",
+            "1e9",
+            "1e5",
+            "docker.io/library/12:34",
+            "1999",
+            "0775",
+            "777",
+            "12345",
+            "true",
         ],
     ),
     (
         "redis",
         "
 imagePullSecrets: ['0123']
-platform: {legacyDefaults: Enabled}
 server:
   image: {repository: '12', tag: '34'}
   pod:
@@ -92,8 +108,19 @@ metrics: {enabled: true, image: {repository: '56', tag: '08'}}
 hook: {image: {repository: '78', tag: '09'}}
 ",
         &[
-            "0123", "12:34", "1999", "2001", "0775", "1e5", "0777", "1e3", "0666", "56:08",
-            "78:09", "12345", "true",
+            "0123",
+            "docker.io/library/12:34",
+            "1999",
+            "2001",
+            "0775",
+            "1e5",
+            "0777",
+            "1e3",
+            "0666",
+            "docker.io/library/56:08",
+            "docker.io/library/78:09",
+            "12345",
+            "true",
         ],
     ),
     (

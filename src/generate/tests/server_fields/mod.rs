@@ -65,8 +65,8 @@ fn every_role_reaches_pods_and_online_fields_restart_nothing() {
             let after = render(model.chart, program, root.path(), &values.to_string());
             assert_eq!(templates(&after), templates(&before));
             assert_eq!(
-                stored(&after, "desired.json"),
-                stored(&before, "desired.json")
+                stored(&after, "desired.json")["templates"],
+                stored(&before, "desired.json")["templates"]
             );
             assert!(
                 after
@@ -249,9 +249,9 @@ fn log_files_restart_the_servers_and_each_takes_a_quarter_of_the_size() {
         let [off, on] = ["{}", "logFiles: {enabled: true, sizeMegabytes: 256}"]
             .map(|values| render(model.chart, program, root.path(), values));
         assert_ne!(templates(&on), templates(&off));
-        assert_eq!(
-            stored(&on, "desired.json")["values"],
-            stored(&off, "desired.json")["values"]
+        assert_ne!(
+            stored(&on, "desired.json")["templates"],
+            stored(&off, "desired.json")["templates"]
         );
         let expected = match model.chart {
             "rabbitmq" => "log.file.rotation.size = 67108864",
@@ -277,10 +277,9 @@ fn a_stop_removes_only_pods_and_is_no_scale_in() {
         values["stopped"] = json!(true);
         let stopped = render(model.chart, program, root.path(), &values.to_string());
         assert_eq!(templates(&stopped), templates(&running));
-        assert_eq!(
-            stored(&stopped, "desired.json"),
-            stored(&running, "desired.json")
-        );
+        let mut expected = stored(&running, "desired.json");
+        expected["values"]["stopped"] = json!(true);
+        assert_eq!(stored(&stopped, "desired.json"), expected);
         assert_eq!(stopped.len(), running.len());
         for object in &stopped {
             let spec = &object["spec"];

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::fields::{PassThroughObject, annotations_schema, labels_schema};
+use super::metadata::{PassThroughObject, annotations_schema, labels_schema};
 
 /// Fields of `storage`.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]

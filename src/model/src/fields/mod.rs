@@ -7,6 +7,7 @@ pub(crate) mod defaults;
 pub mod deployment;
 pub mod hook;
 pub mod kubernetes;
+mod metadata;
 pub mod monitoring;
 pub mod network;
 pub mod pod;
@@ -23,38 +24,12 @@ use std::fmt;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{self, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use self::claims::PvcFields;
+pub use self::metadata::{KEY_PATTERN, PassThroughObject};
+pub(crate) use self::metadata::{annotations_schema, labels_schema};
 use self::pod::{PodAdditions, Probes};
-
-/// A fragment of a Kubernetes object that the chart passes through unchanged.
-pub type PassThroughObject = Map<String, Value>;
-
-/// The schema of a label map, with the Kubernetes syntax for keys and values.
-pub(crate) fn labels_schema(_: &mut SchemaGenerator) -> Schema {
-    json_schema!({
-        "type": "object",
-        "propertyNames": { "pattern": KEY_PATTERN },
-        "additionalProperties": {
-            "type": "string",
-            "pattern": "^([A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?)?$"
-        }
-    })
-}
-
-/// The schema of an annotation map, with the Kubernetes syntax for keys and any string as a value.
-pub(crate) fn annotations_schema(_: &mut SchemaGenerator) -> Schema {
-    json_schema!({
-        "type": "object",
-        "propertyNames": { "pattern": KEY_PATTERN },
-        "additionalProperties": { "type": "string" }
-    })
-}
-
-/// Matches a label or annotation key: a name with an optional DNS prefix.
-pub const KEY_PATTERN: &str =
-    "^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$";
 
 /// Matches an image registry with an optional port and path, or the empty string.
 pub const IMAGE_REGISTRY_PATTERN: &str =

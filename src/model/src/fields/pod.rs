@@ -4,8 +4,8 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::PassThroughObject;
 use super::kubernetes::{container_security_schema, containers_schema, pod_security_schema};
+use super::metadata::PassThroughObject;
 use super::quantity::{QUANTITY_PATTERN, RESOURCE_NAME_PATTERN};
 
 /// Fields of every `pod` group and of `hook`.

@@ -80,12 +80,12 @@ fn check_changes(changes: &[FieldChange], is_stopped_now: bool) -> Result<(), Pr
     ))
 }
 
-/// Whether these values stop servers whose data is not on a volume.
+/// Whether these values stop servers whose data is not on a volume, or cannot be checked.
 fn loses_data(model: &ChartModel, wanted: &Value, description: &ChartDescription) -> bool {
     let mut unconfirmed = wanted.clone();
     (unconfirmed["stopped"], unconfirmed[CONSENT]) = (true.into(), false.into());
     let findings = model.check(&unconfirmed, None, description);
-    findings.iter().any(|it| it.rule == "stop-keeps-data")
+    !(model.fits)(&unconfirmed) || findings.iter().any(|it| it.rule == "stop-keeps-data")
 }
 
 /// Refuses a TLS change that is not possible across a stop. This release's servers all start with
