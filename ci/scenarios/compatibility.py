@@ -85,6 +85,9 @@ def rollback_stopped(trial: Trial) -> None:
                 read_back(release, filling)
             else:
                 trial.equal(release.pods(), [], "the pods of the stopped release")
+            if result.returncode != 0:
+                [applied] = set(re.findall(rf"`helm rollback {release.name} (\d+)", result.stderr))
+                trial.equal(Helm.rollback(release, int(applied)).finish().returncode, 0, "exit code of the command in the refusal")
             release.succeed("upgrade", {"stopped": False})
             read_back(release, filling)
 
