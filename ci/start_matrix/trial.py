@@ -32,7 +32,7 @@ SNAPSHOT_AGE = 3600
 PATIENCE = 120
 # What a pod prints when an operator can give up a member, and `doctor` repeats.
 GIVE_UP = re.compile(r"sh /scripts/start-without\.sh .*$", re.MULTILINE)
-WAIT_ENDED = "no longer waiting for other pods"
+WAIT_ENDED = "[wait-ended]"
 
 
 def copy(source: Path, target: Path) -> None:

@@ -59,7 +59,7 @@ metadata_fault() {
   for member in /var/lib/rabbitmq/mnesia/*/coordination/*/*/config; do
     registry="${member%/*/config}/names.dets"
     if [ -e "$member" ] && [ ! -s "$registry" ]; then
-      echo "$registry is missing or empty, so the node would start without its queues and users"
+      echo "[metadata-damaged] $registry is missing or empty, so the node would start without its queues and users"
       return
     fi
   done

@@ -11,7 +11,7 @@ is_given_up() {
   [ "$(cat "$given_up" 2>/dev/null)" != "$1" ] || return 0
   if [ "$(cat "$awaited" 2>/dev/null)" != "$1" ] || [ $((${absent_polls:=0} % 30)) -eq 0 ]; then
     echo "$1" >"$awaited" || true
-    echo "waiting for $1: $2. To start anyway, and lose what only they have, run in this pod:" \
+    echo "[peers-awaited $1] $2. To start without them, and lose what only they have, run in this pod:" \
       "sh /scripts/start-without.sh $1 --accept-data-loss"
   fi
   absent_polls=$((${absent_polls:-0} + 1))
@@ -22,5 +22,5 @@ is_given_up() {
 stop_waiting() {
   [ -e "$awaited" ] || [ -e "$given_up" ] || return 0
   rm -f "$awaited" "$given_up"
-  echo 'no longer waiting for other pods'
+  echo '[wait-ended] no longer waiting for other pods'
 }

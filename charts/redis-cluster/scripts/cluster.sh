@@ -127,7 +127,7 @@ has_lost_nodes_file() {
 
 # Only an operator restores the copy. It may predate a failover or a slot migration, and the server would then drop its keys.
 nodes_fault() {
-  ! has_lost_nodes_file || describe_damage "$nodes is damaged or missing" server
+  ! has_lost_nodes_file || describe_damage "$nodes is damaged or missing" server metadata-damaged
 }
 
 # Has a server that the others had forgotten begin as a new one: without what it had copied, since servers that begin with keys in slots

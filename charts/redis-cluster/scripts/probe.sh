@@ -103,7 +103,7 @@ case "$answer" in
         exit 1
       fi
       if awaits_joining "$list"; then
-        echo 'this server has not joined the cluster yet; the hook Job of helm install, helm upgrade or selfHealing adds it' >&2
+        echo '[awaits-data] this server has not joined the cluster yet; the hook Job of helm install, helm upgrade or selfHealing adds it' >&2
         exit 1
       fi
     fi

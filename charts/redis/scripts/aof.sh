@@ -89,6 +89,7 @@ is_being_created() {
 # Sets $damage to the first reason why a start would not load exactly the data that the server last had.
 find_damage() {
   damage=
+  damage_code=data-damaged
   if read_manifest; then
     for file in $aof_base $aof_increments; do
       [ -e "$file" ] || damage="${damage:-/data/$file is missing from the AOF}"
@@ -98,6 +99,7 @@ find_damage() {
     elif [ "$aof_base" = "appendonlydir/$single" ] && [ -e appendonlydir/appendonly.aof.1.base.rdb ]; then
       # Chart 0.5.0 could replace the base of an AOF with a newer RDB file, and keep the increment.
       damage="/data/$manifest is damaged: its base already has writes of its increment"
+      damage_code=metadata-damaged
     elif [ -z "$damage" ] && [ "$(stat -c %s "$aof_last")" -lt "$(recorded_size "$aof_last")" ]; then
       damage="/data/$aof_last is shorter than it was at the last probe"
     fi
@@ -106,6 +108,7 @@ find_damage() {
       return 0
     elif [ -n "$(base_files)" ]; then
       damage="/data/$manifest is damaged or missing"
+      damage_code=metadata-damaged
     else
       damage='/data/appendonlydir has lost its manifest and its base file'
     fi
@@ -121,7 +124,7 @@ find_damage() {
 # Prints why the server must not start, if it must not.
 data_fault() {
   find_damage
-  [ -z "$damage" ] || describe_damage "$damage" server
+  [ -z "$damage" ] || describe_damage "$damage" server "$damage_code"
 }
 
 # Prints the least size that the file $1 must have. After a power loss, it can lack writes that the last probe saw in the page cache.

@@ -82,7 +82,7 @@ cut_end() {
 
 # Waits until somebody has made a damaged file sound.
 await_repair() {
-  say_why "/data/$1 is corrupt at byte $2 of $(size_of "$1"), and $3. The file is unchanged and the server is not running. \
+  say_why "[aof-corrupt /data/$1] /data/$1 is corrupt at byte $2 of $(size_of "$1"), and $3. The file is unchanged and the server is not running. \
 Restore the volume from a backup, or discard all writes from that byte on: kubectl exec $MIDSHIPS_POD_NAME -c server -- sh -c \
 'cp /data/$1 /data/$1.before && echo y | $check --fix /data/$1'. The server starts as soon as the file is valid."
   waited=0
@@ -94,7 +94,7 @@ Restore the volume from a backup, or discard all writes from that byte on: kubec
     if [ "$now" != "$seen" ]; then
       seen="$now"
       if is_sound "$1"; then
-        echo "/data/$1 is valid now"
+        echo "[files-valid] /data/$1 is valid now"
         return
       fi
     fi

@@ -1,4 +1,4 @@
-# Checks and watches the data volume. Sourced by the start scripts. `doctor` reads what these functions write.
+# Checks and watches the data volume. Sourced by the start scripts. `doctor` reads the reason codes in brackets.
 # shellcheck shell=sh
 
 # Restores the owner's access to the files below $1, as after a careless copy, and logs whether the volume accepts a write. The server
@@ -8,7 +8,7 @@ check_volume() {
   find "$1" -xdev -user "$(id -u)" \( -type d ! -perm -700 -o -type f ! -perm -600 \) \
     -exec chmod u+rwX {} \; -exec echo 'restored the permissions of' {} \; 2>/dev/null || true
   if write_error="$({ echo test | cat >"$1/.write-test"; } 2>&1)"; then
-    echo 'the data volume is writable'
+    echo '[volume-writable] the data volume is writable'
   else
     echo "cannot write to the data volume: $write_error"
   fi
@@ -26,9 +26,9 @@ record_usage() {
   done </dev/null >/dev/null 2>&1 &
 }
 
-# Prints the fault $1 with the command that an operator can run in the container $2.
+# Prints the fault $1 with the command that an operator can run in the container $2. $3 is its reason code.
 describe_damage() {
-  echo "$1. No file was changed. Restore it, or start from the remaining files, which may lack data:" \
+  echo "[$3 salvage] $1. No file was changed. Restore it, or start from the remaining files, which may lack data:" \
     "kubectl exec ${MIDSHIPS_POD_NAME:-POD} -c $2 -- sh /scripts/salvage.sh"
 }
 
@@ -43,5 +43,5 @@ await_sound_files() {
     fi
     sleep 2
   done
-  [ -z "$reported_fault" ] || echo 'the data is valid now'
+  [ -z "$reported_fault" ] || echo '[files-valid] the data is valid now'
 }

@@ -19,7 +19,7 @@ commit_log_fault() {
   [ -r "$1" ] || return 0
   # The broker creates each file ahead of time, so a log that starts with an unused one has lost the file before.
   if [ "${1##*/}" != 00000000000000000000 ] && [ -s "$1" ] && ! has_messages /data/store; then
-    echo "the commit log file before $1 is missing"
+    echo "[commit-log-gap $1] the commit log file before $1 is missing"
     return
   fi
   full_size="$(largest_size /data/store/commitlog)"
@@ -31,7 +31,7 @@ commit_log_fault() {
     bytes="$(file_size "$file")"
     # A crash can leave the last file empty.
     if [ "${bytes:-0}" != "$full_size" ] && [ -n "$bytes$*" ]; then
-      echo "$file is truncated to ${bytes:-0} of $full_size bytes"
+      echo "[commit-log-truncated $file $full_size] $file is truncated to ${bytes:-0} of $full_size bytes"
       return
     fi
   done
@@ -63,7 +63,7 @@ queue_fault() {
       dd if=/dev/null of="$file" bs=1 seek="$(largest_size /data/store/consumequeue)" 2>/dev/null; then
       echo "restored the unused end of $file" >&2
     else
-      describe_damage "$file is a damaged consume queue, so its messages would be invisible" broker
+      describe_damage "$file is a damaged consume queue, so its messages would be invisible" broker metadata-damaged
       break
     fi
   done

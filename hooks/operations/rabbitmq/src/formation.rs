@@ -173,7 +173,7 @@ impl FormationInputs<'_> {
         };
         if self.is_listed() {
             return hold(
-                "this node has lost its data but is still a cluster member; \
+                "[awaits-data] this node has lost its data but is still a cluster member; \
                  run `helm upgrade` or enable selfHealing to replace it",
             );
         }

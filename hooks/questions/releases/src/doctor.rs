@@ -31,6 +31,7 @@ mod production;
 mod rabbitmq;
 mod rabbitmq_drift;
 mod rabbitmq_flow;
+mod reason_code;
 mod redis;
 mod redis_drift;
 mod redis_inspection;

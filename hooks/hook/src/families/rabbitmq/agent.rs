@@ -83,9 +83,11 @@ async fn serve(names: NodeNames, ordinal: u32) -> io::Result<()> {
         data: "/var/lib/rabbitmq".into(),
         run: "/run/midships".into(),
     };
-    let record = volume
-        .load()
-        .map_err(|error| io::Error::other(format!("cannot use the data volume: {error}")))?;
+    let record = volume.load().map_err(|error| {
+        io::Error::other(format!(
+            "[metadata-damaged] cannot use the data volume: {error}"
+        ))
+    })?;
     let state = Mutex::new(AgentState {
         record,
         ..AgentState::default()

@@ -9,6 +9,7 @@ use super::absence;
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::ReleaseSnapshot;
+use super::reason_code::{CodedLine, first_sentence};
 use super::start_failure::{SALVAGE, StartFailureCause};
 use crate::details::{has_condition, running_containers};
 
@@ -25,13 +26,7 @@ pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) -> Vec<Stri
     for pod in &seen.pods {
         let name = pod.name_any();
         if let Some((cause, line)) = seen.unready.get(&name).and_then(|it| it.failure.as_ref()) {
-            let said: String = line
-                .split(". ")
-                .next()
-                .unwrap_or(line)
-                .chars()
-                .take(600)
-                .collect();
+            let said: String = first_sentence(line).chars().take(600).collect();
             let (kind, remedy) = repair(seen, pod, *cause, line);
             found.add(kind, format!("pod {name}: {said}"), remedy);
             explained.push(name);
@@ -93,7 +88,7 @@ fn repair(
 ) -> (FindingKind, Remedy) {
     let name = pod.name_any();
     let remains = data_mount(pod)
-        .filter(|_| line.ends_with(SALVAGE))
+        .filter(|_| CodedLine::parse(line).is_some_and(|coded| coded.arguments == ["salvage"]))
         .map(|(container, _)| seen.exec(&name, container, SALVAGE));
     let rebuild = || {
         let mut advice = "Replace its volume from its peers. The Job refuses, and names the data, if that would lose any.".to_owned();
@@ -167,39 +162,24 @@ fn salvage(seen: &ReleaseSnapshot, pod: &str, line: &str) -> Remedy {
         word.chars()
             .all(|it| it.is_ascii_alphanumeric() || "/.-".contains(it))
     };
-    let words: Vec<_> = line.split(' ').collect();
-    let file = words
-        .iter()
-        .copied()
-        .find(|word| word.starts_with("/data/"))
-        .filter(is_plain);
-    let size = words
-        .iter()
-        .rev()
-        .nth(1)
-        .and_then(|word| word.parse::<u64>().ok());
-    let (container, loss, script) = match (file, size) {
-        (Some(file), _) if line.contains(" is corrupt at byte ") => (
+    let coded = CodedLine::parse(line).filter(|coded| coded.arguments.iter().all(is_plain));
+    let (container, loss, script) = match coded
+        .as_ref()
+        .map(|coded| (coded.code, &coded.arguments[..]))
+    {
+        Some(("aof-corrupt", [file])) => (
             "server",
             "keep a copy of the file and DISCARD all writes after the damage",
             format!(
                 ". /scripts/server.sh && cp {file} {file}.before && echo y | \"$check\" --fix {file}"
             ),
         ),
-        // Deleting the AOF manifest is safe, because the start scripts of chart 0.5.0 rebuild it.
-        (Some(file), _) if file.starts_with("/data/appendonlydir/") => (
-            "server",
-            "start WITHOUT the writes in that file",
-            format!(
-                "mv {file} {file}.before 2>/dev/null; rm /data/appendonlydir/appendonly.aof.manifest"
-            ),
-        ),
-        (Some(file), Some(size)) if line.contains(" is truncated to ") => (
+        Some(("commit-log-truncated", [file, size])) => (
             "broker",
             "start WITHOUT the messages that were cut off and those in later files",
             format!("truncate -s {size} {file}"),
         ),
-        (Some(file), _) if line.contains("the commit log file before ") => (
+        Some(("commit-log-gap", [file])) => (
             "broker",
             "start WITHOUT the messages of the missing file",
             format!("rm {file}"),

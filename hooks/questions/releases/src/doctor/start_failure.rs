@@ -1,5 +1,7 @@
 //! Determines from a container's log why its server cannot use its volume.
 
+use super::reason_code::CodedLine;
+
 /// Why a server cannot use its volume. A server that cannot write may report its files as damaged,
 /// so earlier variants take precedence over later ones.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -15,7 +17,7 @@ pub(super) enum StartFailureCause {
 /// The command that a start script names when it waits for an operator to accept the remaining files.
 pub(super) const SALVAGE: &str = "sh /scripts/salvage.sh";
 
-/// The lowercase log phrases of the start scripts, Redis, Erlang and Java that indicate each cause.
+/// The lowercase log phrases of the operating system, Redis, Erlang and Java that indicate each cause.
 const PHRASES: [(StartFailureCause, &[&str]); 5] = [
     (
         StartFailureCause::Full,
@@ -24,7 +26,6 @@ const PHRASES: [(StartFailureCause, &[&str]); 5] = [
             "disk quota exceeded",
             "enospc",
             "edquot",
-            " kib free, but ",
         ],
     ),
     (
@@ -39,14 +40,9 @@ const PHRASES: [(StartFailureCause, &[&str]); 5] = [
         StartFailureCause::Metadata,
         &[
             "corrupted cluster config file",
-            "aof.manifest is damaged",
-            "nodes.conf is damaged",
-            " is a damaged consume queue",
             "invalid aof manifest",
-            "cannot use the data volume",
             "corrupt_or_missing_cluster_files",
             "not_a_dets_file",
-            "names.dets is missing",
             "cannot_read_file",
             "feature_flags_file_read_error",
         ],
@@ -54,12 +50,6 @@ const PHRASES: [(StartFailureCause, &[&str]); 5] = [
     (
         StartFailureCause::Data,
         &[
-            SALVAGE,
-            " is corrupt at byte ",
-            " is missing from the aof",
-            ".rdb is truncated",
-            " is truncated to ",
-            "the commit log file before ",
             "bad file format reading the append only file",
             "short read or oom loading db",
             "wrong rdb checksum",
@@ -88,14 +78,23 @@ const OTHER_DIRECTORIES: [&str; 11] = [
     "/usr/",
     "/var/",
 ];
-/// Log phrases that show a successful start or repair. Errors logged before them no longer apply.
-const STARTED: [&str; 4] = [
-    " is valid now",
+/// Log phrases that show a successful start. Errors logged before them no longer apply.
+const STARTED: [&str; 3] = [
     "ready to accept connections",
     "boot success",
     "server startup complete",
 ];
-const WRITABLE: &str = "the data volume is writable";
+
+fn cause_of_code(code: &str) -> Option<StartFailureCause> {
+    match code {
+        "volume-full" => Some(StartFailureCause::Full),
+        "metadata-damaged" => Some(StartFailureCause::Metadata),
+        "data-damaged" | "aof-corrupt" | "commit-log-gap" | "commit-log-truncated" => {
+            Some(StartFailureCause::Data)
+        }
+        _ => None,
+    }
+}
 
 fn cause_of(line: &str) -> Option<StartFailureCause> {
     let has = |phrases: &[&str]| phrases.iter().any(|phrase| line.contains(phrase));
@@ -113,14 +112,17 @@ pub(super) fn of_log<'a>(
     let mut found: Vec<(StartFailureCause, &str)> = Vec::new();
     for line in lines {
         let text = line.to_ascii_lowercase();
-        if STARTED.iter().any(|phrase| text.contains(phrase)) {
+        let code = CodedLine::parse(line).map_or("", |coded| coded.code);
+        if code == "files-valid" || STARTED.iter().any(|phrase| text.contains(phrase)) {
             found.clear();
-        } else if text.ends_with(WRITABLE) {
+        } else if code == "volume-writable" {
             // The volume is writable again, so discard the earlier write errors, and keep only the
             // reports of damaged files. A script that logs this line also checks the files again.
             found.retain(|(cause, _)| *cause >= StartFailureCause::Metadata);
         } else {
-            found.extend(cause_of(&text).map(|cause| (cause, line)));
+            // A message of ours can quote an error of the operating system, which is then the cause.
+            let cause = cause_of(&text).into_iter().chain(cause_of_code(code)).min();
+            found.extend(cause.map(|cause| (cause, line)));
         }
     }
     let (cause, line) = found.into_iter().rev().min_by_key(|(cause, _)| *cause)?;
@@ -131,16 +133,22 @@ pub(super) fn of_log<'a>(
 mod tests {
     use super::*;
 
+    const WRITABLE: &str = "[volume-writable] in any words";
+
     #[test]
     fn data_is_called_damaged_only_when_nothing_else_explains_the_failure() {
-        let corrupt =
-            "/data/appendonlydir/a.aof is corrupt at byte 0 of 99, and valid writes follow.";
+        let corrupt = "[aof-corrupt /data/appendonlydir/a.aof] in any words";
         for (line, expected) in [
             (
                 "cannot write to the data volume: cat: write error: No space left on device",
                 StartFailureCause::Full,
             ),
             ("{error,enospc}", StartFailureCause::Full),
+            ("[volume-full] in any words", StartFailureCause::Full),
+            (
+                "[metadata-damaged] cannot use the data volume: Permission denied",
+                StartFailureCause::Permissions,
+            ),
             (
                 "sh: cannot create /data/midships-starting: Read-only file system",
                 StartFailureCause::ReadOnly,
@@ -188,6 +196,7 @@ mod tests {
             cause(&["Wrong RDB checksum", "Ready to accept connections"]),
             None
         );
+        assert_eq!(cause(&["[data-damaged] a", "[files-valid] b"]), None);
         assert_eq!(cause(&["Segmentation fault"]), None);
     }
 }

@@ -1,9 +1,9 @@
 //! Reads from a container's log which peers its start waits for.
 
+use super::reason_code::{CodedLine, first_sentence};
+
 pub(super) const SCRIPT: &str = "sh /scripts/start-without.sh";
 pub(super) const CONSENT: &str = "--accept-data-loss";
-/// The line that `absence.sh` logs when it stops waiting for peers.
-const ENDED: &str = "no longer waiting for other pods";
 
 /// The peers that a start script waits for, and the reason that it logged.
 #[derive(Debug, Eq, PartialEq)]
@@ -15,12 +15,12 @@ pub(super) struct PeerWait {
 impl PeerWait {
     /// Parses log lines, oldest first. Returns `None` unless the pod is still waiting for peers.
     pub(crate) fn of_log<'a>(lines: impl DoubleEndedIterator<Item = &'a str>) -> Option<Self> {
-        let mut current = lines.rev().take_while(|line| !line.ends_with(ENDED));
-        let line = current.find(|line| line.contains(SCRIPT) && line.ends_with(CONSENT))?;
-        let (pods, rest) = line.strip_prefix("waiting for ")?.split_once(": ")?;
+        let coded = lines.rev().filter_map(CodedLine::parse);
+        let mut current = coded.take_while(|line| line.code != "wait-ended");
+        let line = current.find(|line| line.code == "peers-awaited")?;
         Some(Self {
-            pods: pods.split(' ').map(str::to_owned).collect(),
-            reason: rest.split(". ").next()?.to_owned(),
+            pods: line.arguments.into_iter().map(str::to_owned).collect(),
+            reason: first_sentence(line.text).to_owned(),
         })
     }
 }

@@ -563,9 +563,7 @@ fn damaged_data_leads_to_a_rebuild_or_to_the_repair_of_the_only_copy() {
         let unready = UnreadyReasons {
             failure: Some((
                 StartFailureCause::Data,
-                format!(
-                    "{file} is corrupt at byte 9 of 99, and valid writes follow. The file is unchanged."
-                ),
+                format!("[aof-corrupt {file}] in any words"),
             )),
             ..UnreadyReasons::default()
         };

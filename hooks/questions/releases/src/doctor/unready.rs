@@ -14,12 +14,8 @@ use super::start_wait::PeerWait;
 use crate::details::{component_of, running_containers};
 
 const PROBE_TIMEOUT: Duration = Duration::from_secs(6);
-/// Phrases in a pod's probe output or log while it waits for a hook to replace its lost data.
-const LOST_VOLUME: [&str; 3] = [
-    "has not joined the cluster yet",
-    "waiting for a restore",
-    "has lost its data",
-];
+/// The reason code in a pod's probe output or log while it waits for a hook to replace its lost data.
+const LOST_VOLUME: &str = "[awaits-data]";
 
 /// Why a pod that has started is not ready.
 #[derive(Debug, Default)]
@@ -105,7 +101,7 @@ pub(super) async fn read(client: &Client, pod: &Pod) -> UnreadyReasons {
     let logs = join_all(
         containers
             .iter()
-            .map(|container| client.log_mentions(&name, container, &LOST_VOLUME)),
+            .map(|container| client.log_mentions(&name, container, &[LOST_VOLUME])),
     );
     let (events, logs, (failure, absence), reason) = futures::join!(
         client.events(pod.metadata.uid.as_deref().unwrap_or_default()),
@@ -119,19 +115,18 @@ pub(super) async fn read(client: &Client, pod: &Pod) -> UnreadyReasons {
         .filter(|event| event.reason.as_deref() == Some("Unhealthy"));
     let last = failed.max_by_key(|event| event.last_timestamp.as_ref().map(|time| time.0));
     let probe = reason.or_else(|| last?.message);
-    let broker_logs = async |phrase| {
+    let broker_logs = async |code| {
         component_of(&pod.metadata).as_deref() == Some("broker")
-            && client.log_mentions(&name, "broker", &[phrase]).await
+            && client.log_mentions(&name, "broker", &[code]).await
     };
     UnreadyReasons {
         failure,
         absence,
-        is_held: broker_logs("waiting to be registered with the controllers").await
-            && !broker_logs("registering with the controllers").await,
+        is_held: broker_logs("[broker-held]").await && !broker_logs("[broker-released]").await,
         has_lost_volume: logs.contains(&true)
             || probe
                 .as_ref()
-                .is_some_and(|probe| LOST_VOLUME.iter().any(|phrase| probe.contains(phrase))),
+                .is_some_and(|probe| probe.contains(LOST_VOLUME)),
         probe: probe.map(|probe| probe.trim().chars().take(300).collect()),
     }
 }

@@ -47,7 +47,7 @@ need_space() {
   wanted=$(($1 / 1024 + 1024))
   free="$(df -P -k /data | sed -n '2s/^.* \([0-9][0-9]*\)  *[0-9][0-9]*% .*$/\1/p')"
   if [ "${free:-0}" -lt "$wanted" ]; then
-    stop "the volume has ${free:-0} KiB free, but $2 needs $wanted KiB: nothing was changed; raise persistence.storage.size"
+    stop "[volume-full] the volume has ${free:-0} KiB free, but $2 needs $wanted KiB: nothing was changed; raise persistence.storage.size"
   fi
 }
 

@@ -20,7 +20,7 @@ reason_to_wait() {
       0) ;;
       '') echo "the volume is empty: waiting for replica ${replica%%.*} to report whether it has messages" ;;
       *)
-        echo "the volume is empty, but replica ${replica%%.*} has this group's messages: waiting for a restore." \
+        echo "[awaits-data] the volume is empty, but replica ${replica%%.*} has this group's messages: waiting for a restore." \
           "Self-healing, an Argo CD sync, or helm rollback to the current revision starts it." \
           "To give up the messages instead, upgrade with brokers.discardUnreadMessages=true."
         ;;
@@ -34,7 +34,7 @@ await_restore() {
     reason="$(reason_to_wait)"
     [ -n "$reason" ] || break
     case "$reason" in
-      *'waiting for a restore'*) stop_waiting ;;
+      *'[awaits-data]'*) stop_waiting ;;
       *)
         # The replicas of a new group need some time to start.
         silent="$(echo "$reason" | sed 's/.* replica \([^ ]*\) .*/\1-0/' | tr '\n' ' ')"

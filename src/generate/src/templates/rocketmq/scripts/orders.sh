@@ -7,11 +7,11 @@ await_registration() {
   # shellcheck disable=SC3013
   [ ! /data/store/lock -nt /data/held ] || rm -f /data/held
   [ -e /data/held ] || return 0
-  echo 'waiting to be registered with the controllers: if no Job is running, run kubectl midships recover-controllers'
+  echo '[broker-held] waiting to be registered with the controllers: if no Job is running, run kubectl midships recover-controllers'
   while [ -e /data/held ]; do
     sleep 1
   done
-  echo 'registering with the controllers'
+  echo '[broker-released] registering with the controllers'
 }
 
 # RocketMQ sends an empty replica only the newest commit log file, or with controllers only the log. The mark allows any hook Job to add the rest.
