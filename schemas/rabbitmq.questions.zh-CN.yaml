@@ -2,10 +2,10 @@
 questions:
   - variable: version
     label: "版本"
-    description: "RabbitMQ 的版本系列。不能降级，且只能从 4.2 升级到 4.3。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
+    description: "RabbitMQ 的版本系列。不能降级，且升级到 4.2 之后的版本须从 4.2 或更高版本开始。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。已无安全修复：3.13、4.0、4.1、4.2。"
     group: "常规"
     type: "enum"
-    options: ["3.13", "4.0", "4.1", "4.2", "4.3"]
+    options: ["3.13", "4.0", "4.1", "4.2", "4.3", "4.4"]
   - variable: replicas
     label: "节点数"
     description: "RabbitMQ 节点数：1、3、5 或 7。多数节点运行时集群可用。扩容会在新节点上添加队列副本。缩容会先迁出副本再移除节点。"
@@ -55,6 +55,11 @@ questions:
     description: "将每个 PVC 的 size 提高到存储类能够创建的最小容量，例如阿里云为 20Gi。更改随升级生效，不重启任何 Pod。"
     group: "常规 – 高级"
     type: "string"
+  - variable: spreadOverNodes
+    label: "跨节点分布"
+    description: "要求同一份数据的各个拷贝以及参与投票的成员均匀分布在可用节点上，只有一个节点时也能安装。关闭时仅作为偏好。反亲和性为 Soft 时生效。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
+    group: "常规 – 高级"
+    type: "boolean"
   - variable: clusterDomain
     label: "集群域名"
     description: "Kubernetes 集群的 DNS 域名。安装后不能更改。"
@@ -127,6 +132,11 @@ questions:
     description: "镜像标签，可附加摘要；留空则由 version 得出。其主版本号和次版本号须与 version 一致。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
     group: "服务器 – 高级"
     type: "string"
+  - variable: server.image.exactTag
+    label: "镜像：使用确切的补丁标签"
+    description: "所有节点都运行本 Chart 已知的最新补丁版本。关闭时，各节点运行其缓存的该系列任意补丁版本。设置了镜像仓库或标签时不起作用。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
+    group: "服务器 – 高级"
+    type: "boolean"
   - variable: server.pod.labels
     label: "Pod 设置：Pod 标签"
     description: "Pod 的附加标签。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
@@ -476,6 +486,12 @@ questions:
     group: "集群外访问 – 高级"
     type: "array[string]"
     show_if: "outside.type=LoadBalancer"
+  - variable: outside.omitNodePorts
+    label: "限制来源时不分配 NodePort"
+    description: "设置来源网段后不为负载均衡器分配 NodePort，以免绕过该限制（allocateLoadBalancerNodePorts）。负载均衡器经 NodePort 访问 Pod 时请关闭。更改随升级生效，不重启任何 Pod。"
+    group: "集群外访问 – 高级"
+    type: "boolean"
+    show_if: "outside.type=LoadBalancer"
   - variable: outside.annotations
     label: "Service 注解"
     description: "Service 的注解，例如用于配置云负载均衡器。更改随升级生效，不重启任何 Pod。"
@@ -503,10 +519,16 @@ questions:
     show_if: "ingress.enabled=true"
   - variable: ingress.tlsSecretName
     label: "TLS Secret"
-    description: "保存该主机名证书的 Secret。请求中含有密码，仅当 TLS 在别处终止时才可留空。更改随升级生效，不重启任何 Pod。"
+    description: "保存该主机名证书的 Secret。请求中含有密码，因此除非允许明文，否则必填。更改随升级生效，不重启任何 Pod。"
     group: "管理界面 Ingress"
     type: "string"
     max_length: 253
+    show_if: "ingress.enabled=true"
+  - variable: ingress.allowPlaintext
+    label: "允许明文"
+    description: "允许 Ingress 不配置证书，例如 TLS 已在其前端终止时。更改随升级生效，不重启任何 Pod。"
+    group: "管理界面 Ingress"
+    type: "boolean"
     show_if: "ingress.enabled=true"
   - variable: ingress.className
     label: "Ingress 类"
@@ -1102,6 +1124,12 @@ questions:
     group: "元数据恢复 – 高级"
     type: "array[string]"
     show_if: "restore.enabled=true"
+  - variable: restore.links
+    label: "恢复 Shovel 和联邦"
+    description: "同时恢复 Shovel 和联邦上游。它们会立即启动，并从源端取走消息。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复 – 高级"
+    type: "boolean"
+    show_if: "restore.enabled=true"
   - variable: restore.identitySecretName
     label: "私钥 Secret"
     description: "键 identity 中存有 age 私钥的 Secret。恢复加密的备份时必填。更改随升级生效，不重启任何 Pod。"
@@ -1223,6 +1251,18 @@ questions:
   - variable: migration.allowTypeChange
     label: "允许不同的队列类型"
     description: "接受队列类型与源集群不同的已有队列和虚拟主机，如以仲裁队列代替经典队列。更改随升级生效，不重启任何 Pod。"
+    group: "迁移 – 专家"
+    type: "boolean"
+    show_if: "migration.enabled=true"
+  - variable: migration.allowSingleCopy
+    label: "允许队列只有一个副本"
+    description: "接受源集群中带镜像的经典队列在此处只有一个副本。更改随升级生效，不重启任何 Pod。"
+    group: "迁移 – 专家"
+    type: "boolean"
+    show_if: "migration.enabled=true"
+  - variable: migration.leavePluginMessages
+    label: "不迁移延迟消息和保留消息"
+    description: "即使源集群可能存有延迟消息或 MQTT 保留消息，也迁移队列中的消息。前两类消息会留在源集群。更改随升级生效，不重启任何 Pod。"
     group: "迁移 – 专家"
     type: "boolean"
     show_if: "migration.enabled=true"

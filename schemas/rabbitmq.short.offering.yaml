@@ -4,7 +4,8 @@ version: 1.0.0
 title: RabbitMQ
 description: A RabbitMQ cluster.
 others: Locked
-hidden: [hook.image, imageRegistry, imagePullSecrets]
+hidden: [hook.image, imageRegistry, imagePullSecrets,
+  server.image.exactTag, spreadOverNodes, outside.omitNodePorts]
 presets:
   connectionSecret: {enabled: true}
 exposed:

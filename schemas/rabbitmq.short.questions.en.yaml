@@ -2,10 +2,10 @@
 questions:
   - variable: version
     label: "Version"
-    description: "RabbitMQ release series."
+    description: "RabbitMQ release series. Without security fixes: 3.13, 4.0, 4.1, 4.2."
     group: "Basic"
     type: "enum"
-    options: ["3.13", "4.0", "4.1", "4.2", "4.3"]
+    options: ["3.13", "4.0", "4.1", "4.2", "4.3", "4.4"]
   - variable: replicas
     label: "Nodes"
     description: "Use 1 for development, and 3 or more for high availability."

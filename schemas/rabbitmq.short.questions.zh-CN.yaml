@@ -2,10 +2,10 @@
 questions:
   - variable: version
     label: "版本"
-    description: "RabbitMQ 的版本系列。"
+    description: "RabbitMQ 的版本系列。已无安全修复：3.13、4.0、4.1、4.2。"
     group: "基本"
     type: "enum"
-    options: ["3.13", "4.0", "4.1", "4.2", "4.3"]
+    options: ["3.13", "4.0", "4.1", "4.2", "4.3", "4.4"]
   - variable: replicas
     label: "节点数"
     description: "开发环境用 1 个，高可用至少需要 3 个。"

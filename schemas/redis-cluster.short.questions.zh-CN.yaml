@@ -2,11 +2,10 @@
 questions:
   - variable: version
     label: "版本"
-    description: "Redis 或 Valkey 的版本。已无安全修复：Redis 5.0.6、Redis 6.0、Redis 7.0、Redis 8.0。"
+    description: "Redis 或 Valkey 的版本。已无安全修复：Redis 5.0.6、Redis 6.0、Redis 7.0、Redis 8.0、Redis 8.4、Redis 8.6。"
     group: "基本"
     type: "enum"
     options: ["Redis 5.0.6", "Redis 6.0", "Redis 6.2", "Redis 7.0", "Redis 7.2", "Redis 7.4", "Redis 8.0", "Redis 8.2", "Redis 8.4", "Redis 8.6", "Redis 8.8", "Redis 8.10", "Valkey 7.2", "Valkey 8.0", "Valkey 8.1", "Valkey 9.0", "Valkey 9.1"]
-    default: "Redis 8.8"
   - variable: shards.count
     label: "分片数"
     description: "分担数据的主节点数，之后可以调整。"
@@ -26,7 +25,6 @@ questions:
     description: "使客户端在重启后仍能连接。客户端无法解析集群 DNS 名称时请关闭。"
     group: "基本"
     type: "boolean"
-    default: true
   - variable: persistence.storage.size
     label: "每个节点的存储容量"
     description: "至少为内存的两倍。之后不能缩小。"

@@ -74,6 +74,11 @@ questions:
     description: "即使内存看起来不足也执行恢复。若确实不足，恢复会在覆盖数据之后失败。更改随升级生效，不重启任何 Pod。"
     group: "常规 – 专家"
     type: "boolean"
+  - variable: allowMissingSlots
+    label: "允许缺少槽"
+    description: "即使一段哈希槽中没有任何键也恢复普通文件。这种情况通常表示缺少某个分片的文件。更改随升级生效，不重启任何 Pod。"
+    group: "常规 – 专家"
+    type: "boolean"
   - variable: nameOverride
     label: "名称覆盖"
     description: "替换对象名称中的 Chart 名（RELEASE-NAME）。父 Chart 两次引用本 Chart 时必须设置。安装后不能更改。"

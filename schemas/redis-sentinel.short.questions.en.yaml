@@ -2,11 +2,10 @@
 questions:
   - variable: version
     label: "Version"
-    description: "Redis or Valkey release. Without security fixes: Redis 5.0.6, Redis 6.0, Redis 7.0, Redis 8.0."
+    description: "Redis or Valkey release. Without security fixes: Redis 5.0.6, Redis 6.0, Redis 7.0, Redis 8.0, Redis 8.4, Redis 8.6."
     group: "Basic"
     type: "enum"
     options: ["Redis 5.0.6", "Redis 6.0", "Redis 6.2", "Redis 7.0", "Redis 7.2", "Redis 7.4", "Redis 8.0", "Redis 8.2", "Redis 8.4", "Redis 8.6", "Redis 8.8", "Redis 8.10", "Valkey 7.2", "Valkey 8.0", "Valkey 8.1", "Valkey 9.0", "Valkey 9.1"]
-    default: "Redis 8.8"
   - variable: servers.replicas
     label: "Replicas"
     description: "Servers besides the master. With only 1, writes stop while a server is down."

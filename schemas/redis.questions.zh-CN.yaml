@@ -2,11 +2,10 @@
 questions:
   - variable: version
     label: "版本"
-    description: "Redis 或 Valkey 的版本。不能改为无法读取当前 RDB 和 AOF 格式的版本。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。已无安全修复：Redis 5.0.6、Redis 6.0、Redis 7.0、Redis 8.0。"
+    description: "Redis 或 Valkey 的版本。不能改为无法读取当前 RDB 和 AOF 格式的版本。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。已无安全修复：Redis 5.0.6、Redis 6.0、Redis 7.0、Redis 8.0、Redis 8.4、Redis 8.6。"
     group: "常规"
     type: "enum"
     options: ["Redis 5.0.6", "Redis 6.0", "Redis 6.2", "Redis 7.0", "Redis 7.2", "Redis 7.4", "Redis 8.0", "Redis 8.2", "Redis 8.4", "Redis 8.6", "Redis 8.8", "Redis 8.10", "Valkey 7.2", "Valkey 8.0", "Valkey 8.1", "Valkey 9.0", "Valkey 9.1"]
-    default: "Redis 8.8"
   - variable: imageRegistry
     label: "镜像仓库地址"
     description: "添加在每个镜像仓库名之前的 Registry 地址。留空则使用 Docker Hub。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
@@ -109,6 +108,11 @@ questions:
     description: "镜像标签，可附加摘要；留空则由 version 得出。其主版本号和次版本号须与 version 一致。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
     group: "服务器 – 高级"
     type: "string"
+  - variable: server.image.exactTag
+    label: "镜像：使用确切的补丁标签"
+    description: "所有节点都运行本 Chart 已知的最新补丁版本。关闭时，各节点运行其缓存的该系列任意补丁版本。设置了镜像仓库或标签时不起作用。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
+    group: "服务器 – 高级"
+    type: "boolean"
   - variable: server.pod.labels
     label: "Pod 设置：Pod 标签"
     description: "Pod 的附加标签。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
@@ -522,6 +526,12 @@ questions:
     group: "集群外访问 – 高级"
     type: "array[string]"
     show_if: "outside.type=LoadBalancer"
+  - variable: outside.omitNodePorts
+    label: "限制来源时不分配 NodePort"
+    description: "设置来源网段后不为负载均衡器分配 NodePort，以免绕过该限制（allocateLoadBalancerNodePorts）。负载均衡器经 NodePort 访问 Pod 时请关闭。更改随升级生效，不重启任何 Pod。"
+    group: "集群外访问 – 高级"
+    type: "boolean"
+    show_if: "outside.type=LoadBalancer"
   - variable: outside.annotations
     label: "Service 注解"
     description: "Service 的注解，例如用于配置云负载均衡器。更改随升级生效，不重启任何 Pod。"
@@ -621,6 +631,12 @@ questions:
     description: "负载均衡器允许的客户端地址段，如 192.0.2.0/24（loadBalancerSourceRanges）。留空表示不限制。更改随升级生效，不重启任何 Pod。"
     group: "HAProxy – 高级"
     type: "array[string]"
+    show_if: "haproxy.enabled=true&&haproxy.service.type=LoadBalancer"
+  - variable: haproxy.service.omitNodePorts
+    label: "Service：限制来源时不分配 NodePort"
+    description: "设置来源网段后不为负载均衡器分配 NodePort，以免绕过该限制（allocateLoadBalancerNodePorts）。负载均衡器经 NodePort 访问 Pod 时请关闭。更改随升级生效，不重启任何 Pod。"
+    group: "HAProxy – 高级"
+    type: "boolean"
     show_if: "haproxy.enabled=true&&haproxy.service.type=LoadBalancer"
   - variable: haproxy.service.annotations
     label: "Service 注解"
@@ -1477,6 +1493,12 @@ questions:
     type: "enum"
     options: ["Auto", "SHA256", "None"]
     show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.allowMissingSlots
+    label: "允许缺少槽"
+    description: "即使一段哈希槽中没有任何键也恢复普通文件。这种情况通常表示缺少某个分片的文件。更改随升级生效，不重启任何 Pod。"
+    group: "恢复 – 专家"
+    type: "boolean"
+    show_if: "restore.enabled=true"
   - variable: hook.image.tag
     label: "镜像：标签"
     description: "镜像标签，可在其后附加摘要。更改随升级生效，不重启任何 Pod。"

@@ -2,11 +2,10 @@
 questions:
   - variable: version
     label: "版本"
-    description: "Redis 或 Valkey 的版本。已无安全修复：Redis 5.0.6、Redis 6.0、Redis 7.0、Redis 8.0。"
+    description: "Redis 或 Valkey 的版本。已无安全修复：Redis 5.0.6、Redis 6.0、Redis 7.0、Redis 8.0、Redis 8.4、Redis 8.6。"
     group: "基本"
     type: "enum"
     options: ["Redis 5.0.6", "Redis 6.0", "Redis 6.2", "Redis 7.0", "Redis 7.2", "Redis 7.4", "Redis 8.0", "Redis 8.2", "Redis 8.4", "Redis 8.6", "Redis 8.8", "Redis 8.10", "Valkey 7.2", "Valkey 8.0", "Valkey 8.1", "Valkey 9.0", "Valkey 9.1"]
-    default: "Redis 8.8"
   - variable: memory.policy
     label: "淘汰策略"
     description: "内存写满后的处理方式。用作缓存时请选 allkeys-lru。"

@@ -145,7 +145,13 @@ questions:
     type: "array[string]"
   - variable: accessControl.secretName
     label: "凭据 Secret"
-    description: "Secret 的名称，其键 accessKey 和 secretKey 为所有这些 Broker 的管理员凭据。留空表示请求不签名。更改随升级生效，不重启任何 Pod。"
+    description: "包含源端管理员 accessKey 和 secretKey 的 Secret。留空则使用源 Release 在本命名空间中生成的密钥（如有）。更改随升级生效，不重启任何 Pod。"
+    group: "访问控制"
+    type: "string"
+    max_length: 253
+  - variable: accessControl.targetSecretName
+    label: "目标端凭据 Secret"
+    description: "目标端的管理员不同时，包含其密钥的 Secret。留空则使用目标 Release 生成的密钥。更改随升级生效，不重启任何 Pod。"
     group: "访问控制"
     type: "string"
     max_length: 253

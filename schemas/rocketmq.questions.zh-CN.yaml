@@ -37,6 +37,11 @@ questions:
     description: "将每个 PVC 的 size 提高到存储类能够创建的最小容量，例如阿里云为 20Gi。更改随升级生效，不重启任何 Pod。"
     group: "常规 – 高级"
     type: "string"
+  - variable: spreadOverNodes
+    label: "跨节点分布"
+    description: "要求同一份数据的各个拷贝以及参与投票的成员均匀分布在可用节点上，只有一个节点时也能安装。关闭时仅作为偏好。反亲和性为 Soft 时生效。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    group: "常规 – 高级"
+    type: "boolean"
   - variable: clusterDomain
     label: "集群域名"
     description: "Kubernetes 集群的 DNS 域名。安装后不能更改。"
@@ -72,6 +77,12 @@ questions:
     group: "常规 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
+  - variable: networkPolicy.namespaces
+    label: "其他命名空间"
+    description: "允许连接的其他命名空间。* 表示全部；同时设置了 clients 时，* 只放行 midships Release 的 Pod。更改随升级生效，不重启任何 Pod。"
+    group: "网络策略"
+    type: "array[string]"
+    show_if: "networkPolicy.enabled=true"
   - variable: networkPolicy.enabled
     label: "启用网络策略"
     description: "是否创建网络策略。启用后只有集群内的 Pod 可以连接（对外开放的服务器除外），复制端口仅限本 Release 的 Pod。更改随升级生效，不重启任何 Pod。"
@@ -743,6 +754,12 @@ questions:
     type: "enum"
     options: ["Soft", "Hard", "None"]
     show_if: "controllers.enabled=true"
+  - variable: controllers.requireReplica
+    label: "要求有副本同步"
+    description: "每组有两个或更多副本时，若只剩主节点处于同步状态则拒绝发送（minInSyncReplicas）。关闭时主节点会单独确认。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "Controller – 高级"
+    type: "boolean"
+    show_if: "controllers.enabled=true&&brokers.replication=Synchronous"
   - variable: controllers.consensus
     label: "一致性协议"
     description: "Raft 实现（controllerType）。两者的存储格式互不兼容。安装后不能更改。"
@@ -1237,6 +1254,12 @@ questions:
     group: "集群外访问 – 高级"
     type: "array[string]"
     show_if: "outside.loadBalancers=true"
+  - variable: outside.omitNodePorts
+    label: "限制来源时不分配 NodePort"
+    description: "设置来源网段后不为负载均衡器分配 NodePort，以免绕过该限制（allocateLoadBalancerNodePorts）。负载均衡器经 NodePort 访问 Pod 时请关闭。更改随升级生效，不重启任何 Pod。"
+    group: "集群外访问 – 高级"
+    type: "boolean"
+    show_if: "outside.loadBalancers=true"
   - variable: outside.firstNodePort
     label: "首个节点端口"
     description: "NameServer 的节点端口。其后每四个端口对应一个 Broker（使用该端口及其减二的端口），每组占 20 个端口。安装后不能更改。"
@@ -1255,15 +1278,20 @@ questions:
     description: "Service 的注解，例如用于配置云负载均衡器。更改随升级生效，不重启任何 Pod。"
     group: "集群外访问 – 高级"
     type: "map[string]"
+  - variable: outside.allowUnauthenticated
+    label: "允许无 ACL 的访问"
+    description: "即使未强制 ACL 且没有来源网段限制，也允许从集群外访问 Broker 或 Proxy。任何能连接的人都可以读取和删除所有主题。更改随升级生效，不重启任何 Pod。"
+    group: "集群外访问 – 专家"
+    type: "boolean"
   - variable: accessControl.secretName
     label: "凭据 Secret"
-    description: "包含管理员 accessKey 和 secretKey 的 Secret，供服务器和 Hook Job 使用，可在 plain_acl.yml 中附带应用账号。留空则不启用 ACL；RocketMQ 4 启用 ACL 时不能有副本。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    description: "包含管理员 accessKey 和 secretKey 的 Secret，供服务器和 Hook Job 使用，也可在 plain_acl.yml 中包含应用账号。Chart 会生成 Secret FULLNAME-keys；强制 ACL 时留空即使用它。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
     group: "访问控制"
     type: "string"
     max_length: 253
   - variable: accessControl.enforced
     label: "强制 ACL"
-    description: "拒绝未认证或未授权的请求（authenticationEnabled、authorizationEnabled）。对运行中的 Release，请先设置 accessControl.secretName 并为客户端配置凭据。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    description: "拒绝未认证或未授权的请求（authenticationEnabled、authorizationEnabled）。需要 5.3.3 或更高版本，或没有副本的 4.x。对运行中的 Release，请先设置 accessControl.secretName 并为客户端配置凭据。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
     group: "访问控制"
     type: "boolean"
   - variable: tls.secretName
@@ -2127,10 +2155,16 @@ questions:
     type: "boolean"
   - variable: connectionSecret.accountSecretName
     label: "账号 Secret"
-    description: "包含应用账号的 accessKey 和 secretKey 的 Secret。留空则为管理员。更改随升级生效，不重启任何 Pod。"
+    description: "包含应用账号的 accessKey 和 secretKey 的 Secret。留空则使用生成的用户。更改随升级生效，不重启任何 Pod。"
     group: "连接 Secret"
     type: "string"
     max_length: 253
+    show_if: "connectionSecret.enabled=true"
+  - variable: connectionSecret.generateUser
+    label: "生成应用用户"
+    description: "未指定账号 Secret 时，生成一个可使用所有主题和消费组的用户。关闭时以及在 RocketMQ 4 上，Secret 中为管理员的密钥。更改随升级生效，不重启任何 Pod。"
+    group: "连接 Secret – 高级"
+    type: "boolean"
     show_if: "connectionSecret.enabled=true"
   - variable: podDisruptionBudget.enabled
     label: "启用干扰预算"

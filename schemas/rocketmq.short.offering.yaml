@@ -4,9 +4,9 @@ version: 1.0.0
 title: RocketMQ
 description: A RocketMQ cluster.
 others: Locked
-hidden: [hook.image, imageRegistry, imagePullSecrets]
-presets:
-  connectionSecret: {enabled: true}
+hidden: [hook.image, imageRegistry, imagePullSecrets,
+  spreadOverNodes, brokers.replication, brokers.flush, accessControl.secretName, networkPolicy.namespaces,
+  connectionSecret.enabled, connectionSecret.generateUser, outside.allowUnauthenticated]
 exposed:
   - path: brokers.image.tag
     title: Broker version
@@ -15,6 +15,7 @@ exposed:
     helpZh: Proxy 和监控指标需要 5.x 版本。请勿选择 5.5.0，该版本可能导致消费者漏收消息。
     # Values that have 5.5.0 must stay valid.
     choices: [4.9.7, 5.4.0, 5.5.0]
+  - path: accessControl.enforced
   - path: brokers.groups
     title: Broker groups
     titleZh: Broker 组数
@@ -63,13 +64,8 @@ exposed:
   - path: proxy.service.type
     title: Network access
     titleZh: 访问方式
-    help: Where the proxy's clients connect from. They need no password until you set up ACL.
-    helpZh: Proxy 的客户端从何处连接。配置 ACL 之前，连接无需密码。
-  - path: connectionSecret.enabled
-    title: Connection Secret
-    titleZh: 连接信息 Secret
-    help: Store the name server addresses in a Secret for your applications.
-    helpZh: 将 NameServer 地址存入 Secret，供应用使用。
+    help: Where the proxy's clients connect from.
+    helpZh: Proxy 的客户端从何处连接。
   - path: metrics.enabled
     title: Prometheus metrics
     titleZh: Prometheus 监控指标

@@ -43,6 +43,11 @@ questions:
     group: "Basic"
     type: "enum"
     options: ["1Gi", "2Gi", "4Gi", "8Gi", "16Gi", "32Gi", "64Gi"]
+  - variable: accessControl.enforced
+    label: "Enforce ACL"
+    description: "Reject unauthenticated and unauthorized requests (authenticationEnabled, authorizationEnabled). Needs 5.3.3 or later, or 4 without replicas. On a running release, first set accessControl.secretName and give clients their credentials."
+    group: "Basic"
+    type: "boolean"
   - variable: nameServers.storage.className
     label: "StorageClass of name servers"
     description: "Leave empty to use the cluster's default StorageClass."
@@ -61,17 +66,11 @@ questions:
     type: "boolean"
   - variable: proxy.service.type
     label: "Network access"
-    description: "Where the proxy's clients connect from. They need no password until you set up ACL."
+    description: "Where the proxy's clients connect from."
     group: "Basic"
     type: "enum"
     options: ["ClusterIP", "NodePort", "LoadBalancer"]
     show_if: "proxy.enabled=true"
-  - variable: connectionSecret.enabled
-    label: "Connection Secret"
-    description: "Store the name server addresses in a Secret for your applications."
-    group: "Basic"
-    type: "boolean"
-    default: true
   - variable: metrics.enabled
     label: "Prometheus metrics"
     description: "Serve metrics for Prometheus to scrape."

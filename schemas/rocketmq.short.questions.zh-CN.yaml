@@ -43,6 +43,11 @@ questions:
     group: "基本"
     type: "enum"
     options: ["1Gi", "2Gi", "4Gi", "8Gi", "16Gi", "32Gi", "64Gi"]
+  - variable: accessControl.enforced
+    label: "强制 ACL"
+    description: "拒绝未认证或未授权的请求（authenticationEnabled、authorizationEnabled）。需要 5.3.3 或更高版本，或没有副本的 4.x。对运行中的 Release，请先设置 accessControl.secretName 并为客户端配置凭据。"
+    group: "基本"
+    type: "boolean"
   - variable: nameServers.storage.className
     label: "NameServer 的 StorageClass"
     description: "留空则使用集群默认的 StorageClass。"
@@ -61,17 +66,11 @@ questions:
     type: "boolean"
   - variable: proxy.service.type
     label: "访问方式"
-    description: "Proxy 的客户端从何处连接。配置 ACL 之前，连接无需密码。"
+    description: "Proxy 的客户端从何处连接。"
     group: "基本"
     type: "enum"
     options: ["ClusterIP", "NodePort", "LoadBalancer"]
     show_if: "proxy.enabled=true"
-  - variable: connectionSecret.enabled
-    label: "连接信息 Secret"
-    description: "将 NameServer 地址存入 Secret，供应用使用。"
-    group: "基本"
-    type: "boolean"
-    default: true
   - variable: metrics.enabled
     label: "Prometheus 监控指标"
     description: "提供可由 Prometheus 抓取的指标。"

@@ -178,7 +178,7 @@ networkPolicy:
   # true, false.
   enabled: true
   # Clients that may connect, selected by namespace and pod labels or by CIDR. Leave empty to allow all pods
-  # in the cluster.
+  # in the cluster, or for RocketMQ, in the release's namespace.
   clients: []
   # Egress rules, for namespaces that deny egress by default.
   egress:

@@ -3,7 +3,7 @@ apiVersion: v2
 name: rabbitmq
 type: application
 version: 0.8.0
-appVersion: "4.3"
+appVersion: "4.3.9"
 kubeVersion: ">=1.29.0-0"
 description: "RabbitMQ cluster with safe scale-in, checked version upgrades and declared topology."
 keywords:
@@ -21,10 +21,10 @@ annotations:
   artifacthub.io/operator: "false"
   artifacthub.io/changes: |
     - kind: added
-      description: RabbitMQ 3.13, 4.0, 4.1, 4.2 and 4.3 with the official image, scale-in and checked version upgrades
+      description: RabbitMQ 3.13, 4.0, 4.1, 4.2, 4.3 and 4.4 with the official image, scale-in and checked version upgrades
   artifacthub.io/images: |
     - name: rabbitmq
-      image: library/rabbitmq:4.3
+      image: library/rabbitmq:4.3.9
       platforms:
         - linux/amd64
         - linux/arm64
@@ -36,7 +36,7 @@ annotations:
   catalog.cattle.io/display-name: "RabbitMQ"
   catalog.cattle.io/kube-version: ">=1.29.0-0"
   catalog.cattle.io/os: linux
-  catalog.cattle.io/upstream-version: "4.3"
+  catalog.cattle.io/upstream-version: "4.3.9"
   # Resource requests of all nodes and one hook Job with the default values.
   catalog.cattle.io/requests-cpu: "800m"
   catalog.cattle.io/requests-memory: "1616Mi"

@@ -2,10 +2,10 @@
 questions:
   - variable: version
     label: "Version"
-    description: "RabbitMQ release series. Downgrades are refused, and 4.3 can be reached only from 4.2. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "RabbitMQ release series. Downgrades are refused, and an upgrade beyond 4.2 must start from 4.2 or later. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost. Without security fixes: 3.13, 4.0, 4.1, 4.2."
     group: "General"
     type: "enum"
-    options: ["3.13", "4.0", "4.1", "4.2", "4.3"]
+    options: ["3.13", "4.0", "4.1", "4.2", "4.3", "4.4"]
   - variable: replicas
     label: "Nodes"
     description: "Number of RabbitMQ nodes: 1, 3, 5 or 7. The cluster is available while a majority is running. Scale-out adds queue replicas to the new nodes. Scale-in moves replicas off nodes before it removes them."
@@ -55,6 +55,11 @@ questions:
     description: "Raises the size of every PVC to the smallest disk that the StorageClass provisions, such as 20Gi on Alibaba Cloud. Changes apply without a restart."
     group: "General – Advanced"
     type: "string"
+  - variable: spreadOverNodes
+    label: "Spread over nodes"
+    description: "Require that copies of the same data, and voting members, are spread evenly over the usable nodes. A single node is still enough. When false, that is only preferred. It applies where anti-affinity is Soft. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    group: "General – Advanced"
+    type: "boolean"
   - variable: clusterDomain
     label: "Cluster domain"
     description: "DNS domain of the Kubernetes cluster. Cannot be changed after installation."
@@ -127,6 +132,11 @@ questions:
     description: "Image tag, optionally followed by a digest; leave empty to derive it from version. Its major and minor version must match version. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Server – Advanced"
     type: "string"
+  - variable: server.image.exactTag
+    label: "Image: Exact patch tag"
+    description: "Run the newest patch release that this chart knows, on every node. When false, each node runs whichever patch it has cached for the series. It has no effect if the repository or the tag is set. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    group: "Server – Advanced"
+    type: "boolean"
   - variable: server.pod.labels
     label: "Pod settings: Pod labels"
     description: "Additional pod labels. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
@@ -476,6 +486,12 @@ questions:
     group: "External access – Advanced"
     type: "array[string]"
     show_if: "outside.type=LoadBalancer"
+  - variable: outside.omitNodePorts
+    label: "No NodePorts with source ranges"
+    description: "With source ranges, give the load balancer no node ports, which would bypass them (allocateLoadBalancerNodePorts). Disable it if your load balancer reaches the pods through node ports. Changes apply without a restart."
+    group: "External access – Advanced"
+    type: "boolean"
+    show_if: "outside.type=LoadBalancer"
   - variable: outside.annotations
     label: "Service annotations"
     description: "Service annotations, for example to configure a cloud load balancer. Changes apply without a restart."
@@ -503,10 +519,16 @@ questions:
     show_if: "ingress.enabled=true"
   - variable: ingress.tlsSecretName
     label: "TLS Secret"
-    description: "Secret with the certificate for the host. Leave empty only if TLS is terminated elsewhere, because requests carry passwords. Changes apply without a restart."
+    description: "Secret with the certificate for the host. It is required unless plaintext is allowed, because requests carry passwords. Changes apply without a restart."
     group: "Management UI Ingress"
     type: "string"
     max_length: 253
+    show_if: "ingress.enabled=true"
+  - variable: ingress.allowPlaintext
+    label: "Allow plaintext"
+    description: "Allow an Ingress without a certificate, for example if TLS is terminated in front of it. Changes apply without a restart."
+    group: "Management UI Ingress"
+    type: "boolean"
     show_if: "ingress.enabled=true"
   - variable: ingress.className
     label: "Ingress class"
@@ -1102,6 +1124,12 @@ questions:
     group: "Metadata restore – Advanced"
     type: "array[string]"
     show_if: "restore.enabled=true"
+  - variable: restore.links
+    label: "Restore shovels and federation"
+    description: "Also restore shovels and federation upstreams. They start at once, and take messages from their sources. Changes apply without a restart."
+    group: "Metadata restore – Advanced"
+    type: "boolean"
+    show_if: "restore.enabled=true"
   - variable: restore.identitySecretName
     label: "Private key Secret"
     description: "Secret whose key identity holds the age private key. Required for an encrypted backup. Changes apply without a restart."
@@ -1223,6 +1251,18 @@ questions:
   - variable: migration.allowTypeChange
     label: "Allow other queue types"
     description: "Accept existing queues and virtual hosts whose queue type differs from the source's, such as quorum instead of classic. Changes apply without a restart."
+    group: "Migration – Expert"
+    type: "boolean"
+    show_if: "migration.enabled=true"
+  - variable: migration.allowSingleCopy
+    label: "Allow unreplicated queues"
+    description: "Accept that classic queues which are mirrored on the source have one copy here. Changes apply without a restart."
+    group: "Migration – Expert"
+    type: "boolean"
+    show_if: "migration.enabled=true"
+  - variable: migration.leavePluginMessages
+    label: "Leave delayed and retained messages"
+    description: "Move the queues' messages although the source may hold delayed or MQTT retained messages, which stay there. Changes apply without a restart."
     group: "Migration – Expert"
     type: "boolean"
     show_if: "migration.enabled=true"

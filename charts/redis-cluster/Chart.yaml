@@ -3,7 +3,7 @@ apiVersion: v2
 name: redis-cluster
 type: application
 version: 0.8.0
-appVersion: "7.0"
+appVersion: "7.2.17"
 kubeVersion: ">=1.29.0-0"
 description: "Sharded Redis Cluster or Valkey cluster with online resharding and rolling upgrades, without an operator."
 keywords:
@@ -28,7 +28,7 @@ annotations:
       description: The cluster recovers automatically when all pod IPs change
   artifacthub.io/images: |
     - name: server
-      image: library/redis:7.0
+      image: library/redis:7.2.17
       platforms:
         - linux/amd64
         - linux/arm64
@@ -43,7 +43,7 @@ annotations:
   catalog.cattle.io/display-name: "Redis Cluster"
   catalog.cattle.io/kube-version: ">=1.29.0-0"
   catalog.cattle.io/os: linux
-  catalog.cattle.io/upstream-version: "7.0"
+  catalog.cattle.io/upstream-version: "7.2.17"
   # Resource requests of the servers and one hook Job with the default values.
   catalog.cattle.io/requests-cpu: "620m"
   catalog.cattle.io/requests-memory: "3104Mi"

@@ -2,11 +2,10 @@
 questions:
   - variable: version
     label: "Version"
-    description: "Redis or Valkey version. Changing to a version that cannot read the current RDB and AOF format is refused. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost. Without security fixes: Redis 5.0.6, Redis 6.0, Redis 7.0, Redis 8.0."
+    description: "Redis or Valkey version. Changing to a version that cannot read the current RDB and AOF format is refused. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost. Without security fixes: Redis 5.0.6, Redis 6.0, Redis 7.0, Redis 8.0, Redis 8.4, Redis 8.6."
     group: "General"
     type: "enum"
     options: ["Redis 5.0.6", "Redis 6.0", "Redis 6.2", "Redis 7.0", "Redis 7.2", "Redis 7.4", "Redis 8.0", "Redis 8.2", "Redis 8.4", "Redis 8.6", "Redis 8.8", "Redis 8.10", "Valkey 7.2", "Valkey 8.0", "Valkey 8.1", "Valkey 9.0", "Valkey 9.1"]
-    default: "Redis 8.8"
   - variable: imageRegistry
     label: "Image registry"
     description: "Registry prepended to each image repository. Leave empty for Docker Hub. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
@@ -44,6 +43,11 @@ questions:
     description: "Raises the size of every PVC to the smallest disk that the StorageClass provisions, such as 20Gi on Alibaba Cloud. Changes apply without a restart."
     group: "General – Advanced"
     type: "string"
+  - variable: spreadOverNodes
+    label: "Spread over nodes"
+    description: "Require that copies of the same data, and voting members, are spread evenly over the usable nodes. A single node is still enough. When false, that is only preferred. It applies where anti-affinity is Soft. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    group: "General – Advanced"
+    type: "boolean"
   - variable: clusterDomain
     label: "Cluster domain"
     description: "DNS domain of the Kubernetes cluster. Cannot be changed after installation."
@@ -106,7 +110,7 @@ questions:
     options: ["Soft", "Hard", "None"]
   - variable: shards.announceHostnames
     label: "Announce host names"
-    description: "Redirect clients to a Service name for each server, which survives a restart, instead of the pod IP. Recommended if all clients resolve cluster DNS names. It has no effect before version 7.0, or with TLS, load balancers or NodePort Services. Changes apply without a restart."
+    description: "Redirect clients to a Service name for each server, which survives a restart, instead of the pod IP. Disable it if a client cannot resolve cluster DNS names. It has no effect before version 7.0, or with TLS, load balancers or NodePort Services. Changes apply without a restart."
     group: "Shards"
     type: "boolean"
   - variable: shards.nodeTimeoutMilliseconds
@@ -162,6 +166,11 @@ questions:
     description: "Image tag, optionally followed by a digest; leave empty to derive it from version. Its major and minor version must match version. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server – Advanced"
     type: "string"
+  - variable: server.image.exactTag
+    label: "Image: Exact patch tag"
+    description: "Run the newest patch release that this chart knows, on every node. When false, each node runs whichever patch it has cached for the series. It has no effect if the repository or the tag is set. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    group: "Server – Advanced"
+    type: "boolean"
   - variable: server.pod.labels
     label: "Pod settings: Pod labels"
     description: "Additional pod labels. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
@@ -558,6 +567,12 @@ questions:
     min: 30000
     max: 32767
     show_if: "outside.nodePorts=true"
+  - variable: outside.allowPlaintextBus
+    label: "Allow a cluster bus without TLS"
+    description: "Allow node ports without TLS. The cluster bus is then unauthenticated, so a firewall must block its node ports. Changes apply without a restart."
+    group: "External access"
+    type: "boolean"
+    show_if: "outside.nodePorts=true"
   - variable: outside.loadBalancerClass
     label: "Load balancer class"
     description: "loadBalancerClass of the Services; leave empty for the cluster default. Immutable while load balancers are enabled. Changes apply without a restart. When outside.loadBalancers == true: Cannot be changed after installation."
@@ -570,6 +585,12 @@ questions:
     description: "Client CIDRs allowed by the load balancer, such as 192.0.2.0/24 (loadBalancerSourceRanges). Leave empty to allow all. Changes apply without a restart."
     group: "External access – Advanced"
     type: "array[string]"
+    show_if: "outside.loadBalancers=true"
+  - variable: outside.omitNodePorts
+    label: "No NodePorts with source ranges"
+    description: "With source ranges, give the load balancer no node ports, which would bypass them (allocateLoadBalancerNodePorts). Disable it if your load balancer reaches the pods through node ports. Changes apply without a restart."
+    group: "External access – Advanced"
+    type: "boolean"
     show_if: "outside.loadBalancers=true"
   - variable: outside.externalDns
     label: "ExternalDNS annotations"
@@ -587,7 +608,7 @@ questions:
     show_if: "outside.nodePorts=true"
   - variable: outside.firstBusNodePort
     label: "First cluster bus NodePort"
-    description: "Start of the cluster bus port range, five ports per shard. Without TLS the bus is unauthenticated, so block external traffic to these ports. Changes apply without a restart. When version in [Redis 5.0.6, Redis 6.0, Redis 6.2] && outside.nodePorts == true: Cannot be changed after installation."
+    description: "Start of the cluster bus port range, five ports per shard. Changes apply without a restart. When version in [Redis 5.0.6, Redis 6.0, Redis 6.2] && outside.nodePorts == true: Cannot be changed after installation."
     group: "External access – Advanced"
     type: "int"
     min: 30000
@@ -1501,6 +1522,12 @@ questions:
     type: "enum"
     options: ["Auto", "SHA256", "None"]
     show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.allowMissingSlots
+    label: "Allow missing slots"
+    description: "Restore plain files although a range of hash slots has no keys, which usually means that the file of a shard is missing. Changes apply without a restart."
+    group: "Restore – Expert"
+    type: "boolean"
+    show_if: "restore.enabled=true"
   - variable: hook.image.tag
     label: "Image: Tag"
     description: "Image tag, optionally followed by a digest (TAG@sha256:…). Changes apply without a restart."

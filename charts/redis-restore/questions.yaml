@@ -74,6 +74,11 @@ questions:
     description: "Restore even if the data does not seem to fit. If it does not, the restore fails after data has been overwritten. Changes apply without a restart."
     group: "General – Expert"
     type: "boolean"
+  - variable: allowMissingSlots
+    label: "Allow missing slots"
+    description: "Restore plain files although a range of hash slots has no keys, which usually means that the file of a shard is missing. Changes apply without a restart."
+    group: "General – Expert"
+    type: "boolean"
   - variable: nameOverride
     label: "Name override"
     description: "Replaces the chart name in object names (RELEASE-NAME). Required when a parent chart includes this chart twice. Cannot be changed after installation."

@@ -102,6 +102,10 @@ backupFirst: true
 # overwritten. Allowed: true, false.
 skipMemoryCheck: false
 
+# Restore plain files although a range of hash slots has no keys, which usually means that the file of a shard
+# is missing. Allowed: true, false.
+allowMissingSlots: false
+
 # Password of the target.
 authentication:
   # The target's `authentication.secretName`. Leave empty if its password is generated or it has none.

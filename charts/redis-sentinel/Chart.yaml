@@ -3,7 +3,7 @@ apiVersion: v2
 name: redis-sentinel
 type: application
 version: 0.8.0
-appVersion: "7.0"
+appVersion: "7.2.17"
 kubeVersion: ">=1.29.0-0"
 description: "Replicated Redis or Valkey with Sentinel failover and optional HAProxy, without an operator."
 keywords:
@@ -28,7 +28,7 @@ annotations:
       description: After a full restart, the server with the newest data becomes the master
   artifacthub.io/images: |
     - name: server
-      image: library/redis:7.0
+      image: library/redis:7.2.17
       platforms:
         - linux/amd64
         - linux/arm64
@@ -43,7 +43,7 @@ annotations:
   catalog.cattle.io/display-name: "Redis Sentinel"
   catalog.cattle.io/kube-version: ">=1.29.0-0"
   catalog.cattle.io/os: linux
-  catalog.cattle.io/upstream-version: "7.0"
+  catalog.cattle.io/upstream-version: "7.2.17"
   # Resource requests of the servers, the Sentinels and one hook Job with the default values.
   catalog.cattle.io/requests-cpu: "620m"
   catalog.cattle.io/requests-memory: "1664Mi"

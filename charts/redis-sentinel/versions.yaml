@@ -2,11 +2,12 @@
 Redis 5.0.6:
   repository: library/redis
   tag: "5.0.6"
+  exactTag: "5.0.6"
   hasUsers: False
   hasFunctions: False
   hasBundledModules: False
   loadsBundledModules: False
-  warning: "this release runs Redis 5.0.6, which gets no security fixes. To get them, set version to Redis 8.8, for example; back up first, because older versions cannot read upgraded data."
+  warning: "this release runs Redis 5.0.6, which gets no security fixes. To get them, set version to Redis 7.2, for example; back up first, because older versions cannot read upgraded data."
   hasTls: False
   hasThreads: False
   hasLazyDeletes: False
@@ -17,11 +18,12 @@ Redis 5.0.6:
 Redis 6.0:
   repository: library/redis
   tag: "6.0"
+  exactTag: "6.0.20"
   hasUsers: True
   hasFunctions: False
   hasBundledModules: False
   loadsBundledModules: False
-  warning: "this release runs Redis 6.0, which gets no security fixes. To get them, set version to Redis 8.8, for example; back up first, because older versions cannot read upgraded data."
+  warning: "this release runs Redis 6.0, which gets no security fixes. To get them, set version to Redis 7.2, for example; back up first, because older versions cannot read upgraded data."
   hasTls: True
   hasThreads: True
   hasLazyDeletes: True
@@ -32,6 +34,7 @@ Redis 6.0:
 Redis 6.2:
   repository: library/redis
   tag: "6.2"
+  exactTag: "6.2.24"
   hasUsers: True
   hasFunctions: False
   hasBundledModules: False
@@ -46,11 +49,12 @@ Redis 6.2:
 Redis 7.0:
   repository: library/redis
   tag: "7.0"
+  exactTag: "7.0.15"
   hasUsers: True
   hasFunctions: True
   hasBundledModules: False
   loadsBundledModules: False
-  warning: "this release runs Redis 7.0, which gets no security fixes. To get them, set version to Redis 8.8, for example; back up first, because older versions cannot read upgraded data."
+  warning: "this release runs Redis 7.0, which gets no security fixes. To get them, set version to Redis 7.2, for example; back up first, because older versions cannot read upgraded data."
   hasTls: True
   hasThreads: True
   hasLazyDeletes: True
@@ -61,6 +65,7 @@ Redis 7.0:
 Redis 7.2:
   repository: library/redis
   tag: "7.2"
+  exactTag: "7.2.17"
   hasUsers: True
   hasFunctions: True
   hasBundledModules: False
@@ -75,6 +80,7 @@ Redis 7.2:
 Redis 7.4:
   repository: library/redis
   tag: "7.4"
+  exactTag: "7.4.12"
   hasUsers: True
   hasFunctions: True
   hasBundledModules: False
@@ -89,11 +95,12 @@ Redis 7.4:
 Redis 8.0:
   repository: library/redis
   tag: "8.0"
+  exactTag: "8.0.6"
   hasUsers: True
   hasFunctions: True
   hasBundledModules: True
   loadsBundledModules: False
-  warning: "this release runs Redis 8.0, which gets no security fixes. To get them, set version to Redis 8.8, for example; back up first, because older versions cannot read upgraded data."
+  warning: "this release runs Redis 8.0, which gets no security fixes. To get them, set version to Redis 8.2, for example; back up first, because older versions cannot read upgraded data."
   hasTls: True
   hasThreads: True
   hasLazyDeletes: True
@@ -104,6 +111,7 @@ Redis 8.0:
 Redis 8.2:
   repository: library/redis
   tag: "8.2"
+  exactTag: "8.2.13"
   hasUsers: True
   hasFunctions: True
   hasBundledModules: True
@@ -118,10 +126,12 @@ Redis 8.2:
 Redis 8.4:
   repository: library/redis
   tag: "8.4"
+  exactTag: "8.4.10"
   hasUsers: True
   hasFunctions: True
   hasBundledModules: True
   loadsBundledModules: True
+  warning: "this release runs Redis 8.4, which gets no security fixes. To get them, copy the keys to a new release of Redis 7.2, for example."
   hasTls: True
   hasThreads: True
   hasLazyDeletes: True
@@ -132,10 +142,12 @@ Redis 8.4:
 Redis 8.6:
   repository: library/redis
   tag: "8.6"
+  exactTag: "8.6.10"
   hasUsers: True
   hasFunctions: True
   hasBundledModules: True
   loadsBundledModules: True
+  warning: "this release runs Redis 8.6, which gets no security fixes. To get them, copy the keys to a new release of Redis 7.2, for example."
   hasTls: True
   hasThreads: True
   hasLazyDeletes: True
@@ -146,6 +158,7 @@ Redis 8.6:
 Redis 8.8:
   repository: library/redis
   tag: "8.8"
+  exactTag: "8.8.6"
   hasUsers: True
   hasFunctions: True
   hasBundledModules: True
@@ -160,6 +173,7 @@ Redis 8.8:
 Redis 8.10:
   repository: library/redis
   tag: "8.10"
+  exactTag: "8.10.5"
   hasUsers: True
   hasFunctions: True
   hasBundledModules: True
@@ -174,6 +188,7 @@ Redis 8.10:
 Valkey 7.2:
   repository: valkey/valkey
   tag: "7.2"
+  exactTag: "7.2.17"
   hasUsers: True
   hasFunctions: True
   hasBundledModules: False
@@ -188,6 +203,7 @@ Valkey 7.2:
 Valkey 8.0:
   repository: valkey/valkey
   tag: "8.0"
+  exactTag: "8.0.14"
   hasUsers: True
   hasFunctions: True
   hasBundledModules: False
@@ -202,6 +218,7 @@ Valkey 8.0:
 Valkey 8.1:
   repository: valkey/valkey
   tag: "8.1"
+  exactTag: "8.1.13"
   hasUsers: True
   hasFunctions: True
   hasBundledModules: False
@@ -216,6 +233,7 @@ Valkey 8.1:
 Valkey 9.0:
   repository: valkey/valkey
   tag: "9.0"
+  exactTag: "9.0.9"
   hasUsers: True
   hasFunctions: True
   hasBundledModules: False
@@ -230,6 +248,7 @@ Valkey 9.0:
 Valkey 9.1:
   repository: valkey/valkey
   tag: "9.1"
+  exactTag: "9.1.5"
   hasUsers: True
   hasFunctions: True
   hasBundledModules: False

@@ -3,7 +3,7 @@ apiVersion: v2
 name: redis
 type: application
 version: 0.8.0
-appVersion: "7.0"
+appVersion: "7.2.17"
 kubeVersion: ">=1.29.0-0"
 description: "Standalone Redis or Valkey server with RDB or AOF persistence, TLS and metrics."
 keywords:
@@ -29,7 +29,7 @@ annotations:
       description: A truncated AOF is backed up and repaired at startup
   artifacthub.io/images: |
     - name: server
-      image: library/redis:7.0
+      image: library/redis:7.2.17
       platforms:
         - linux/amd64
         - linux/arm64
@@ -44,7 +44,7 @@ annotations:
   catalog.cattle.io/display-name: "Redis"
   catalog.cattle.io/kube-version: ">=1.29.0-0"
   catalog.cattle.io/os: linux
-  catalog.cattle.io/upstream-version: "7.0"
+  catalog.cattle.io/upstream-version: "7.2.17"
   # Resource requests of the server and one hook Job with the default values.
   catalog.cattle.io/requests-cpu: "120m"
   catalog.cattle.io/requests-memory: "544Mi"

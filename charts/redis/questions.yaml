@@ -2,11 +2,10 @@
 questions:
   - variable: version
     label: "Version"
-    description: "Redis or Valkey version. Changing to a version that cannot read the current RDB and AOF format is refused. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost. Without security fixes: Redis 5.0.6, Redis 6.0, Redis 7.0, Redis 8.0."
+    description: "Redis or Valkey version. Changing to a version that cannot read the current RDB and AOF format is refused. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost. Without security fixes: Redis 5.0.6, Redis 6.0, Redis 7.0, Redis 8.0, Redis 8.4, Redis 8.6."
     group: "General"
     type: "enum"
     options: ["Redis 5.0.6", "Redis 6.0", "Redis 6.2", "Redis 7.0", "Redis 7.2", "Redis 7.4", "Redis 8.0", "Redis 8.2", "Redis 8.4", "Redis 8.6", "Redis 8.8", "Redis 8.10", "Valkey 7.2", "Valkey 8.0", "Valkey 8.1", "Valkey 9.0", "Valkey 9.1"]
-    default: "Redis 8.8"
   - variable: imageRegistry
     label: "Image registry"
     description: "Registry prepended to each image repository. Leave empty for Docker Hub. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
@@ -109,6 +108,11 @@ questions:
     description: "Image tag, optionally followed by a digest; leave empty to derive it from version. Its major and minor version must match version. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
     group: "Server – Advanced"
     type: "string"
+  - variable: server.image.exactTag
+    label: "Image: Exact patch tag"
+    description: "Run the newest patch release that this chart knows, on every node. When false, each node runs whichever patch it has cached for the series. It has no effect if the repository or the tag is set. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
+    group: "Server – Advanced"
+    type: "boolean"
   - variable: server.pod.labels
     label: "Pod settings: Pod labels"
     description: "Additional pod labels. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
@@ -522,6 +526,12 @@ questions:
     group: "External access – Advanced"
     type: "array[string]"
     show_if: "outside.type=LoadBalancer"
+  - variable: outside.omitNodePorts
+    label: "No NodePorts with source ranges"
+    description: "With source ranges, give the load balancer no node ports, which would bypass them (allocateLoadBalancerNodePorts). Disable it if your load balancer reaches the pods through node ports. Changes apply without a restart."
+    group: "External access – Advanced"
+    type: "boolean"
+    show_if: "outside.type=LoadBalancer"
   - variable: outside.annotations
     label: "Service annotations"
     description: "Service annotations, for example to configure a cloud load balancer. Changes apply without a restart."
@@ -621,6 +631,12 @@ questions:
     description: "Client CIDRs allowed by the load balancer, such as 192.0.2.0/24 (loadBalancerSourceRanges). Leave empty to allow all. Changes apply without a restart."
     group: "HAProxy – Advanced"
     type: "array[string]"
+    show_if: "haproxy.enabled=true&&haproxy.service.type=LoadBalancer"
+  - variable: haproxy.service.omitNodePorts
+    label: "Service: No NodePorts with source ranges"
+    description: "With source ranges, give the load balancer no node ports, which would bypass them (allocateLoadBalancerNodePorts). Disable it if your load balancer reaches the pods through node ports. Changes apply without a restart."
+    group: "HAProxy – Advanced"
+    type: "boolean"
     show_if: "haproxy.enabled=true&&haproxy.service.type=LoadBalancer"
   - variable: haproxy.service.annotations
     label: "Service annotations"
@@ -1477,6 +1493,12 @@ questions:
     type: "enum"
     options: ["Auto", "SHA256", "None"]
     show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.allowMissingSlots
+    label: "Allow missing slots"
+    description: "Restore plain files although a range of hash slots has no keys, which usually means that the file of a shard is missing. Changes apply without a restart."
+    group: "Restore – Expert"
+    type: "boolean"
+    show_if: "restore.enabled=true"
   - variable: hook.image.tag
     label: "Image: Tag"
     description: "Image tag, optionally followed by a digest (TAG@sha256:…). Changes apply without a restart."

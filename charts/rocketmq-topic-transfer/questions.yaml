@@ -145,7 +145,13 @@ questions:
     type: "array[string]"
   - variable: accessControl.secretName
     label: "Credentials Secret"
-    description: "Secret with the accessKey and secretKey of an administrator of both source and target. Leave empty if ACL is disabled. Changes apply without a restart."
+    description: "Secret with the accessKey and secretKey of the source's administrator. Leave empty for the generated keys of the source release, if it has them in this namespace. Changes apply without a restart."
+    group: "Access control"
+    type: "string"
+    max_length: 253
+  - variable: accessControl.targetSecretName
+    label: "Target's credentials Secret"
+    description: "The same for the target, if it has another administrator. Leave empty for the generated keys of the target release. Changes apply without a restart."
     group: "Access control"
     type: "string"
     max_length: 253

@@ -48,9 +48,13 @@ nameServers:
 
 # Credentials for brokers with ACL enabled.
 accessControl:
-  # Secret with the `accessKey` and `secretKey` of an administrator of both source and target. Leave empty if
-  # ACL is disabled. Allowed: a name in lower-case letters, digits, dashes and dots, or empty.
+  # Secret with the `accessKey` and `secretKey` of the source's administrator. Leave empty for the generated
+  # keys of the source release, if it has them in this namespace. Allowed: a name in lower-case letters,
+  # digits, dashes and dots, or empty.
   secretName: ""
+  # The same for the target, if it has another administrator. Leave empty for the generated keys of the target
+  # release. Allowed: a name in lower-case letters, digits, dashes and dots, or empty.
+  targetSecretName: ""
 
 # CAs for servers that use TLS.
 tls:

@@ -46,5 +46,5 @@ annotations:
   catalog.cattle.io/os: linux
   catalog.cattle.io/upstream-version: "5.4.0"
   # Total resource requests of the servers and one hook Job with the default values.
-  catalog.cattle.io/requests-cpu: "1220m"
-  catalog.cattle.io/requests-memory: "4640Mi"
+  catalog.cattle.io/requests-cpu: "1720m"
+  catalog.cattle.io/requests-memory: "6688Mi"

@@ -37,6 +37,11 @@ questions:
     description: "Raises the size of every PVC to the smallest disk that the StorageClass provisions, such as 20Gi on Alibaba Cloud. Changes apply without a restart."
     group: "General – Advanced"
     type: "string"
+  - variable: spreadOverNodes
+    label: "Spread over nodes"
+    description: "Require that copies of the same data, and voting members, are spread evenly over the usable nodes. A single node is still enough. When false, that is only preferred. It applies where anti-affinity is Soft. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    group: "General – Advanced"
+    type: "boolean"
   - variable: clusterDomain
     label: "Cluster domain"
     description: "DNS domain of the Kubernetes cluster. Cannot be changed after installation."
@@ -72,6 +77,12 @@ questions:
     group: "General – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
+  - variable: networkPolicy.namespaces
+    label: "Other namespaces"
+    description: "Other namespaces whose pods may connect. * admits all; with clients, it admits only the pods of midships releases. Changes apply without a restart."
+    group: "Network policy"
+    type: "array[string]"
+    show_if: "networkPolicy.enabled=true"
   - variable: networkPolicy.enabled
     label: "Enable network policies"
     description: "Allow connections only from pods in the cluster, except to servers with external access. Only pods of this release can reach the replication port. Changes apply without a restart."
@@ -367,7 +378,7 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.replication
     label: "Replication mode"
-    description: "Whether a send waits for a replica (brokerRole). With Asynchronous, losing a master's volume loses unreplicated messages. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Whether a send waits for one replica, if the group has any (brokerRole). With Asynchronous, losing a master's volume loses unreplicated messages. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers"
     type: "enum"
     options: ["Asynchronous", "Synchronous"]
@@ -743,6 +754,12 @@ questions:
     type: "enum"
     options: ["Soft", "Hard", "None"]
     show_if: "controllers.enabled=true"
+  - variable: controllers.requireReplica
+    label: "Require a replica"
+    description: "With two or more replicas per group, reject sends while only the master is in sync (minInSyncReplicas). When false, the master then acknowledges alone. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Controllers – Advanced"
+    type: "boolean"
+    show_if: "controllers.enabled=true&&brokers.replication=Synchronous"
   - variable: controllers.consensus
     label: "Consensus implementation"
     description: "Raft implementation (controllerType). The two use incompatible storage formats. Cannot be changed after installation."
@@ -1237,6 +1254,12 @@ questions:
     group: "External access – Advanced"
     type: "array[string]"
     show_if: "outside.loadBalancers=true"
+  - variable: outside.omitNodePorts
+    label: "No NodePorts with source ranges"
+    description: "With source ranges, give the load balancer no node ports, which would bypass them (allocateLoadBalancerNodePorts). Disable it if your load balancer reaches the pods through node ports. Changes apply without a restart."
+    group: "External access – Advanced"
+    type: "boolean"
+    show_if: "outside.loadBalancers=true"
   - variable: outside.firstNodePort
     label: "First NodePort"
     description: "nodePort of the name servers. Brokers use every fourth port after it and the port two below that; each group reserves 20 ports. Cannot be changed after installation."
@@ -1255,15 +1278,20 @@ questions:
     description: "Service annotations, for example to configure a cloud load balancer. Changes apply without a restart."
     group: "External access – Advanced"
     type: "map[string]"
+  - variable: outside.allowUnauthenticated
+    label: "Allow access without ACL"
+    description: "Allow external access to brokers or proxies although ACL is not enforced and no source ranges apply. Anyone who reaches them can then read and delete every topic. Changes apply without a restart."
+    group: "External access – Expert"
+    type: "boolean"
   - variable: accessControl.secretName
     label: "Credentials Secret"
-    description: "Secret with the administrator's accessKey and secretKey, used by servers and hook Jobs, and optionally application accounts in plain_acl.yml. Leave empty to disable ACL; on RocketMQ 4, ACL requires brokers.replicasPerGroup: 0. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Secret with the administrator's accessKey and secretKey, used by servers and hook Jobs, and optionally application accounts in plain_acl.yml. The chart generates the Secret FULLNAME-keys, which an empty name selects while ACL is enforced. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Access control"
     type: "string"
     max_length: 253
   - variable: accessControl.enforced
     label: "Enforce ACL"
-    description: "Reject unauthenticated and unauthorized requests (authenticationEnabled, authorizationEnabled). On a running release, first set accessControl.secretName and give clients their credentials. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Reject unauthenticated and unauthorized requests (authenticationEnabled, authorizationEnabled). Needs 5.3.3 or later, or 4 without replicas. On a running release, first set accessControl.secretName and give clients their credentials. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Access control"
     type: "boolean"
   - variable: tls.secretName
@@ -2127,10 +2155,16 @@ questions:
     type: "boolean"
   - variable: connectionSecret.accountSecretName
     label: "Account Secret"
-    description: "Secret with the accessKey and secretKey of an application's account. Leave empty for the administrator. Changes apply without a restart."
+    description: "Secret with the accessKey and secretKey of an application's account. Leave empty for the generated user. Changes apply without a restart."
     group: "Connection Secret"
     type: "string"
     max_length: 253
+    show_if: "connectionSecret.enabled=true"
+  - variable: connectionSecret.generateUser
+    label: "Generate an application user"
+    description: "Without an account Secret, generate a user that may use every topic and group. When false, and on RocketMQ 4, the Secret has the administrator's keys. Changes apply without a restart."
+    group: "Connection Secret – Advanced"
+    type: "boolean"
     show_if: "connectionSecret.enabled=true"
   - variable: podDisruptionBudget.enabled
     label: "Enable disruption budgets"

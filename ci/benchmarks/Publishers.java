@@ -12,6 +12,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.apache.rocketmq.acl.common.AclClientRPCHook;
+import org.apache.rocketmq.acl.common.SessionCredentials;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.SendStatus;
 import org.apache.rocketmq.common.message.Message;
@@ -36,7 +38,9 @@ public final class Publishers {
             for (String line = input.readLine(); line != null; line = input.readLine()) {
                 String[] words = line.split(" ");
                 int seconds = Integer.parseInt(words[3]);
-                System.out.println(words[0].equals("rabbitmq") ? rabbitmq(words[1], words[2], seconds) : rocketmq(words[1], seconds));
+                boolean isRabbitmq = words[0].startsWith("rabbitmq");
+                Map<String, Object> queue = words[0].equals("rabbitmq-untyped") ? Map.of() : Map.of("x-queue-type", "quorum");
+                System.out.println(isRabbitmq ? rabbitmq(words[1], words[2], queue, seconds) : rocketmq(words[1], words[2], seconds));
             }
         } catch (Exception failure) {
             failure.printStackTrace(System.out);
@@ -45,14 +49,14 @@ public final class Publishers {
         System.exit(0);
     }
 
-    private static String rabbitmq(String host, String password, int seconds) throws Exception {
+    private static String rabbitmq(String host, String password, Map<String, Object> queue, int seconds) throws Exception {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setHost(host);
         factory.setUsername("admin");
         factory.setPassword(password);
         try (Connection connection = factory.newConnection()) {
             Channel first = connection.createChannel();
-            first.queueDeclare(QUEUE, true, false, false, Map.of("x-queue-type", "quorum"));
+            first.queueDeclare(QUEUE, true, false, false, queue);
             List<Publisher> publishers = new ArrayList<>();
             for (int number = 0; number < THREADS; number++) {
                 Channel channel = connection.createChannel();
@@ -68,8 +72,10 @@ public final class Publishers {
         }
     }
 
-    private static String rocketmq(String host, int seconds) throws Exception {
-        DefaultMQProducer producer = new DefaultMQProducer("bench");
+    private static String rocketmq(String host, String password, int seconds) throws Exception {
+        String[] keys = password.split(":");
+        AclClientRPCHook signer = keys.length == 2 ? new AclClientRPCHook(new SessionCredentials(keys[0], keys[1])) : null;
+        DefaultMQProducer producer = new DefaultMQProducer("bench", signer);
         producer.setNamesrvAddr(host + ":9876");
         producer.setSendMsgTimeout(30_000);
         producer.start();

@@ -10,9 +10,10 @@ from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from scenarios.bed import Bed, output
+from scenarios.bed import Bed, merged, output
 from scenarios.default_installs import IMAGES, Default
 from scenarios.java_program import java_program
+from scenarios.release import OPEN
 from scenarios.trial import Trial
 
 from . import plain_install
@@ -24,6 +25,12 @@ MOST_RUNS, WARM_UP_SECONDS, RUN_SECONDS = 5, 40, 10
 AMQP_JARS = ("com.rabbitmq:amqp-client:5.25.0", "org.slf4j:slf4j-api:1.7.36")
 # About as many as a server takes on two shared cores, which sets the length of a run.
 REDIS_WRITES_PER_SECOND = 40_000
+# The values that buy back the speed of the safe defaults.
+FAST: dict[str, dict[str, object]] = {
+    "redis": {"persistence": {"flush": "EverySecond"}},
+    "rabbitmq": {"topology": {"vhosts": [{"name": "/", "defaultQueueType": "classic"}]}},
+    "rocketmq": merged(OPEN, {"brokers": {"replicasPerGroup": 1}}),
+}
 # Writes per second, and the 99th percentile in milliseconds.
 Result = tuple[float, float]
 # Its arguments are a pod IP, a password and a number of seconds.
@@ -61,21 +68,26 @@ def entry_of(bed: Bed, namespace: str) -> str:
     return str(min(pods, key=lambda pod: ("name-server" not in pod["metadata"]["name"], pod["metadata"]["name"]))["status"]["podIP"])
 
 
+def in_turns(client: Client, sides: list[tuple[str, str]], runs: int, warm_up: int = WARM_UP_SECONDS) -> list[Result]:
+    """The medians of each host with its password. They take turns, in alternating order."""
+    results: dict[tuple[str, str], list[Result]] = {side: [] for side in sides}
+    for side in sides:
+        client(*side, warm_up)
+    for index in range(runs):
+        for side in reversed(sides) if index % 2 else sides:
+            results[side].append(client(*side, RUN_SECONDS))
+    return [(statistics.median(rate for rate, _ in own), statistics.median(latency for _, latency in own)) for own in results.values()]
+
+
 def compare(bed: Bed, chart: str, runs: int) -> list[Result]:
-    """The medians of the chart and of the baseline. The two take turns, in alternating order."""
+    """The medians of the chart and of the baseline, which has the durability of the fast settings."""
     bed.images(IMAGES[chart])
     with bed.namespace(NAME) as namespace, client_of(bed, chart) as client:
-        release = Default(Trial(bed, NAME), namespace, "", values={"imageRegistry": bed.registry}, chart_name=chart)
+        release = Default(Trial(bed, NAME), namespace, "", values={"imageRegistry": bed.registry, **FAST[chart]}, chart_name=chart)
         release.succeed("install")
         with plain_install.beside(release) as baseline:
             sides = [(entry_of(bed, namespace), generated_password(release)), (entry_of(bed, baseline), plain_install.PASSWORD)]
-            results: dict[tuple[str, str], list[Result]] = {side: [] for side in sides}
-            for side in sides:
-                client(*side, WARM_UP_SECONDS)
-            for index in range(runs):
-                for side in reversed(sides) if index % 2 else sides:
-                    results[side].append(client(*side, RUN_SECONDS))
-    return [(statistics.median(rate for rate, _ in own), statistics.median(latency for _, latency in own)) for own in results.values()]
+            return in_turns(client, sides, runs)
 
 
 def run(runs: int, charts: Iterable[str] = CHARTS) -> None:

@@ -22,7 +22,7 @@ from scenarios.object_store import ObjectStore
 from scenarios.post_render import TEAM, plugin, through, write
 from scenarios.rabbitmq_release import RabbitMQ
 from scenarios.redis_release import RedisRelease
-from scenarios.release import Release
+from scenarios.release import OpenRelease
 from scenarios.trial import Failed, Trial
 
 from .access import create_secrets
@@ -74,7 +74,7 @@ def release_of(trial: Trial, namespace: str, shape: Shape) -> ChartRelease:
     if shape.chart == "rabbitmq":
         return RabbitMQ(trial, namespace, shape.version, values=values)
     if shape.chart == "rocketmq":
-        return Release(trial, namespace, shape.version, values=values)
+        return OpenRelease(trial, namespace, shape.version, values=values)
     return RedisRelease(trial, namespace, shape.version, values=values, chart_name=shape.chart)
 
 

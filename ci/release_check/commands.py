@@ -20,9 +20,10 @@ BINARIES = ("midships", "midships-hook", "midships-console")
 REQUIRES = "requires "
 OUTCOMES = "midships-hook outcomes"
 OPTION = re.compile(r"^ {2,6}(?:(-\w), )?(--[\w-]+)( <[^>]+>)?(.*(?:\n(?: {8,}.*)?)*)", re.M)
+# A field without effect has a warning, whose keys are compared too.
 FILES = {
-    "valid.yaml": "shards: {count: 4}",
-    "invalid.yaml": "shards: {cuont: 1, count: 1}",
+    "valid.yaml": "{backup: {enabled: false, timeoutMinutes: 5}, shards: {count: 4}}",
+    "invalid.yaml": "{backup: {enabled: false, timeoutMinutes: 5}, shards: {cuont: 1, count: 1}}",
     "empty.yaml": "{}",
     "bitnami.yaml": "architecture: standalone\nmaster: {persistence: {size: 2Gi}, noSuchKey: 1}",
     "format-2.json": '{"format": 2}',

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from .bed import Bed, output, values_file
+from .bed import Bed, merged, output, values_file
 from .chart_release import ChartRelease
 from .kubernetes import lives
 from .trial import until
@@ -31,7 +31,7 @@ def tool(bed: Bed, name: str) -> str:
 def render(release: ChartRelease, major: int = 4, chart: list[str] | None = None) -> str:
     """The manifests, rendered without a cluster."""
     version = release.bed.api.ask("GET", "/version")["gitVersion"]
-    with values_file(release.values) as file:
+    with values_file(release.values if chart else merged(release.kept, release.values)) as file:
         options = ["--namespace", release.namespace, "--values", file, "--kube-version", version]
         return output([*release.bed.helm(major), "template", release.name, *(chart or release.chart), *options])
 

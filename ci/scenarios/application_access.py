@@ -19,7 +19,7 @@ from .member_operations import REDIS
 from .programs import go_module
 from .rabbitmq_release import RabbitMQ
 from .redis_release import CLUSTER, SENTINEL, RedisRelease
-from .release import Release
+from .release import OpenRelease
 from .trial import Trial, scenario, until
 
 MODULE = "github.com/cert-manager/cert-manager@v1.21.3"
@@ -143,7 +143,7 @@ def rocketmq(trial: Trial, namespace: str) -> None:
     """The servers can read the issued key."""
     connection = {"enabled": True, "accountSecretName": "users"}
     values = {**ISSUED, "brokers": {"groups": 1, "replicasPerGroup": 0}, "connectionSecret": connection}
-    release = Release(trial, namespace, "5.4.0", values=values)
+    release = OpenRelease(trial, namespace, "5.4.0", values=values)
     install(release)
     login = secret(release, "connection")
     trial.equal((login["username"], login["password"]), ("shop-key", "shop-secret"), "credentials in the connection Secret")

@@ -34,6 +34,7 @@ class ChartRelease:
     version: str
     name: str = "trial"
     values: dict = field(default_factory=dict)
+    kept: dict = field(default_factory=dict, init=False)  # what the current chart needs to leave an older release as it is
     chart_name: ClassVar[str]
     components: ClassVar[tuple[str, ...]]  # those whose pods are servers
 
@@ -86,6 +87,8 @@ class ChartRelease:
     ) -> Helm:
         """Starts `helm install` or `helm upgrade` and does not wait for it."""
         values = self.ask(change or {})
+        if not chart or chart[0] == self.chart[0]:
+            values = merged(self.kept, values)
         return Helm(self, [action, self.name, *(chart or self.chart)], major, values, timeout)
 
     def apply(

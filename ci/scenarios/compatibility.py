@@ -18,11 +18,21 @@ from .load import TOPIC, Load
 from .rabbitmq_release import RabbitMQ, declared
 from .redis_load import Filling
 from .redis_release import CLUSTER, SENTINEL, STANDALONE, RedisRelease
-from .release import Release
+from .release import OPEN, OpenRelease, Release
 from .trial import Trial, scenario, until
 
 PUSHED: set[str] = set()
 RESTART = {"pod": {"annotations": {"restarted": "once"}}}
+SERIES_TAG = {"server": {"image": {"exactTag": False}}}
+PACKED = {"spreadOverNodes": False}
+# The values that keep a release of 0.7.0 or older as it is.
+KEPT = {
+    STANDALONE: {**SERIES_TAG, "persistence": {"flush": "EverySecond"}},
+    SENTINEL: {**SERIES_TAG, **PACKED},
+    CLUSTER: {**SERIES_TAG, **PACKED, "shards": {"announceHostnames": False}},
+    "rabbitmq": {**SERIES_TAG, **PACKED},
+    "rocketmq": {**OPEN, **PACKED, "connectionSecret": {"enabled": False}, "controllers": {"requireReplica": False}},
+}
 
 
 @scenario("upgrade-from-released", {"last": ()}, needs_power=True, product="rocketmq")
@@ -33,7 +43,7 @@ def upgrade_from_last(trial: Trial) -> None:
         with trial.bed.namespace(f"accept-released-{chart}") as namespace:
             check_redis(RedisRelease(trial, namespace, "Redis 7.0", chart_name=chart), checkout)
     with trial.bed.namespace("accept-released-rocketmq") as namespace:
-        check_rocketmq(Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1, "replicasPerGroup": 0}}), checkout)
+        check_rocketmq(OpenRelease(trial, namespace, "5.4.0", values={"brokers": {"groups": 1, "replicasPerGroup": 0}}), checkout)
     with trial.bed.namespace("accept-released-rabbitmq") as namespace:
         check_rabbitmq(RabbitMQ(trial, namespace, values=declared(["orders"])), checkout)
 
@@ -123,6 +133,9 @@ def released_chart(release: ChartRelease, commit: str, profile: str = "dev") -> 
             release.bed.testbed("push", image, f"{commit}/hook:{version}")
         PUSHED.add(commit)
     release.values.pop("hook", None)  # the scenario defaults set hook.outputLogs, which the first release does not have
+    if policy := release.values.get("networkPolicy"):
+        release.values["networkPolicy"] = {key: value for key, value in policy.items() if key != "namespaces"}
+    release.kept = KEPT[release.chart_name]
     return [str(checkout / "charts" / release.chart_name), f"--set=hook.image.repository={release.bed.registry}/{commit}/hook"]
 
 
@@ -139,6 +152,13 @@ def upgrade(release: ChartRelease) -> None:
     members = release.bed.api.list("statefulsets", release.namespace)
     owners = {owner["name"] for member in members for owner in member["metadata"].get("ownerReferences", [])}
     release.trial.check(f"{release.full_name}-after" not in owners, "a hook object still owns a StatefulSet")
+
+
+def refuse_new_defaults(release: ChartRelease) -> None:
+    """An upgrade is refused without the values that keep the release as it is."""
+    kept, release.kept = release.kept, {}
+    release.trial.check("defaults-changed" in release.refused("upgrade", {}), "the refusal does not name the defaults")
+    release.kept = kept
 
 
 def roll_back(release: ChartRelease) -> None:
@@ -165,6 +185,7 @@ def read_back(release: RedisRelease, filling: Filling) -> None:
 def check_redis(release: RedisRelease, checkout: Path) -> None:
     """The keys survive the upgrade, a rollback, a second upgrade and a rolling restart."""
     filling = install_filled(release, checkout.name)
+    refuse_new_defaults(release)
     upgrade(release)
     filling.check()
     roll_back(release)
@@ -177,6 +198,7 @@ def check_rabbitmq(release: RabbitMQ, checkout: Path) -> None:
     """No confirmed message is lost in the upgrade, or in a rolling restart that mixes old and new agents."""
     install_released(release, checkout)
     load = release.load(["orders"])
+    refuse_new_defaults(release)
     upgrade(release)
     release.upgrade({"server": RESTART}, restarts=True)
     release.check_one_cluster()
@@ -187,6 +209,7 @@ def check_rocketmq(release: Release, checkout: Path) -> None:
     """No send fails during the upgrade, and a broker restarted with the new scripts has every message."""
     install_released(release, checkout)
     load = Load(release, watched=1)
+    refuse_new_defaults(release)
     upgrade(release)
     acknowledged = load.finish()["acknowledged"]
     [(broker, life)] = release.broker_lives().items()

@@ -14,9 +14,9 @@ from .trial import Trial, scenario
 INSTALLS = 5
 BUSY_LOOPS = 2
 IMAGES = {
-    "redis": "redis:7.0",
-    "redis-sentinel": "redis:7.0",
-    "redis-cluster": "redis:7.0",
+    "redis": "redis:7.2",
+    "redis-sentinel": "redis:7.2",
+    "redis-cluster": "redis:7.2",
     "rabbitmq": "rabbitmq:4.3",
     "rocketmq": "rocketmq:5.4.0",
 }

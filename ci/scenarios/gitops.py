@@ -14,7 +14,7 @@ from .kubernetes import lives, ready
 from .rabbitmq_release import RabbitMQ, declared
 from .redis_recovery import KEYS, count_replies
 from .redis_release import CLUSTER, SENTINEL, RedisRelease
-from .release import Release
+from .release import OpenRelease, Release
 from .rocketmq_client import ONE_BROKER, Server
 from .trial import Trial, scenario, until
 
@@ -79,7 +79,7 @@ def gitops_redis(trial: Trial) -> None:
 def gitops_rocketmq(trial: Trial) -> None:
     """RocketMQ keeps its messages through scaling, a scale-in without hooks, new global values and a missing image."""
     with trial.bed.namespace("accept-gitops-rocketmq") as namespace:
-        release = Release(trial, namespace, "5.4.0", values={"brokers": ONE_BROKER, **TOPICS})
+        release = OpenRelease(trial, namespace, "5.4.0", values={"brokers": ONE_BROKER, **TOPICS})
         trial.bed.images(release.image)
         application, good = Application(release, ["-server-side"]), release.values
         # Protected StatefulSets that never started must not outlive a corrected commit.

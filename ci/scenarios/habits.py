@@ -12,7 +12,7 @@ from .on_call_engineer import Engineer
 from .post_render import through, write
 from .rabbitmq_release import RabbitMQ
 from .redis_release import SENTINEL, STANDALONE, RedisRelease
-from .release import Release
+from .release import OpenRelease
 from .rocketmq_recovery import SINGLE
 from .trial import Trial, scenario
 from .workstation import workstation
@@ -99,7 +99,7 @@ def rocketmq(trial: Trial) -> None:
             "consumerGroups": [{"name": "billing"}],
             **own_secret(accessKey="administrator", secretKey="first-key"),
         }
-        release = Release(trial, namespace, "5.4.0", values=values)
+        release = OpenRelease(trial, namespace, "5.4.0", values=values)
         release.install()
         expect_refusal(release, own_secret(accessKey="administrator", secretKey="second-key"), "put the old ones back")
         release.succeed("upgrade")

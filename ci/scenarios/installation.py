@@ -51,7 +51,7 @@ def first_install(trial: Trial) -> None:
             output(["bash", "-c", f". completions/{name}.bash && complete -p {name}"], cwd=user.home)
             trial.figure(f"{name} bytes", (user.home / "bin" / name).stat().st_size)
         trial.check((user.home / "docs/quickstart.md").exists(), "the archive has no manual")
-        trial.check("docker.io/library/redis:7.0" in (user.home / "images/servers.txt").read_text(), "the archive lists no Redis image")
+        trial.check("docker.io/library/redis:7.2." in (user.home / "images/servers.txt").read_text(), "the archive lists no Redis image")
         check_page(trial, user.home)
         check_plugin(trial, user.home)
         install_twice(user, "archive")

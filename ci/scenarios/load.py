@@ -62,7 +62,7 @@ class Load:
         self.queues = queues
         self.trial: Trial = release.trial
         self._api = release.bed.api
-        self._secrets = secrets
+        self._secrets = secrets or release.generated_keys
         self._tls = tls
         # Each message goes twice the way through a proxy: how many do is the machine's matter.
         self._least_rate = 0 if through else LEAST_RATE * rate // RATE
@@ -84,7 +84,7 @@ class Load:
         before, load = ("", "load") if image else (COMPILE, COMPILED)
         signed = [f" --credentials /{secret}" for secret in self._secrets]
         administrator, user = signed or ["", ""]
-        for secret in filter(None, [*self._secrets, self._tls]):
+        for secret in filter(None, dict.fromkeys([*self._secrets, self._tls])):
             volumes.append({"name": secret, "secret": {"secretName": secret}})
             mounts.append({"name": secret, "mountPath": f"/{secret}"})
         if prepare is not None:

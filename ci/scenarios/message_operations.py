@@ -18,7 +18,7 @@ from typing import Any
 from .console_messages import search_and_resend
 from .java_program import JavaProgram, java_program
 from .on_call_engineer import Engineer
-from .release import Release
+from .release import OpenRelease, Release
 from .rocketmq_proxy import GRPC
 from .sabotage import pod_processes
 from .trial import Failed, Trial, scenario, until
@@ -161,7 +161,7 @@ def operate(trial: Trial, version: str) -> None:
         "consumerGroups": [{"name": BILLING}, {"name": REPORTS}, {"name": LEDGER}, {"name": MOBILE, "maxRetries": 1}],
     }
     with bed.namespace(f"accept-messages-{version[0]}") as namespace, workstation(bed) as laptop:
-        release = Release(trial, namespace, version, values=values)
+        release = OpenRelease(trial, namespace, version, values=values)
         engineer = Engineer(release, laptop)
         engineer.create_secret("administrator", keys)
         release.install()

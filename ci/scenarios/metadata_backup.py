@@ -12,7 +12,7 @@ from .guide import Guide
 from .object_store import ObjectStore, backup_command, listed_backups
 from .rabbitmq_clients import connected, run
 from .rabbitmq_release import RabbitMQ
-from .release import Release
+from .release import OpenRelease, Release
 from .rocketmq_client import ONE_BROKER, PUT_GROUP, PUT_TOPIC, Server
 from .trial import Trial, scenario
 
@@ -65,7 +65,7 @@ def install_rocketmq(trial: Trial, namespace: str, name: str, values: dict[str, 
     keys = {"accessKey": "administrator", "secretKey": secrets.token_hex(16)}
     trial.bed.api.create("secrets", namespace, {"metadata": {"name": name}, "stringData": keys})
     common = {"brokers": ONE_BROKER, "accessControl": {"secretName": name, "enforced": True}}
-    release = Release(trial, namespace, "5.4.0", name, {**common, **values})
+    release = OpenRelease(trial, namespace, "5.4.0", name, {**common, **values})
     release.install()
     return release, Server(f"{release.pods('broker')[0]['status']['podIP']}:10911", keys=" ".join(keys.values()))
 

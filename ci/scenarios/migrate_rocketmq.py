@@ -12,7 +12,7 @@ from .guide import Guide
 from .kubernetes import lives
 from .load import TOPIC, Load
 from .plain_server import PlainServer
-from .release import ONE_COMPILER, Release
+from .release import ONE_COMPILER, OpenRelease, Release
 from .rocketmq_groups import TOPICS, asked
 from .rocketmq_transfer import OTHER_TOPIC, Transfer
 from .sabotage import hook_processes
@@ -66,7 +66,7 @@ def migrate(trial: Trial) -> None:
         PlainServer(trial, namespace, "broker-0-master-0").start(image, script, 10911, {"app": "broker"})
         load = Load(source, watched=1, more="--more-topics 1")
 
-        target = Release(trial, namespace, NEW, "new", {"brokers": {"groups": 1, "replicasPerGroup": 0}})
+        target = OpenRelease(trial, namespace, NEW, "new", {"brokers": {"groups": 1, "replicasPerGroup": 0}})
         guide = Guide(target, "rocketmq/migrate.md", {"192.0.2.10:9876": source.address, "orders, payments": f"{OTHER_TOPIC}, {TOPIC}"})
         trial.bed.images(target.image)
         trial.check(NEW in guide.import_values({"operator.yaml": RESOURCES}) + (guide.home / "values.yaml").read_text(), "the version")

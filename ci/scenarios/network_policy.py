@@ -13,7 +13,7 @@ from .metadata_backup import backing_up, stop_servers
 from .object_store import ObjectStore, backup_command
 from .rabbitmq_release import RabbitMQ
 from .redis_release import SENTINEL, RedisRelease
-from .release import Release
+from .release import OpenRelease
 from .rocketmq_client import ONE_BROKER
 from .trial import Trial, scenario, until
 
@@ -64,7 +64,7 @@ def network_policy(trial: Trial) -> None:
         for release, component, port in (
             (RedisRelease(trial, namespace, "Redis 8.8", "cache", redis, SENTINEL), "server", 6379),
             (RabbitMQ(trial, namespace, name="queue", values={**values, "replicas": 1}), "server", 5672),
-            (Release(trial, namespace, "5.4.0", "topics", {**values, "brokers": ONE_BROKER}), "broker", 10911),
+            (OpenRelease(trial, namespace, "5.4.0", "topics", {**values, "brokers": ONE_BROKER}), "broker", 10911),
         ):
             release.install()
             check_traffic(trial, clients, release.pods(component)[0], port)

@@ -107,7 +107,7 @@ def own_fields(trial: Trial) -> None:
     address = f"oci://{bed.charts}/billed"
     how = ["--offering", file, "--portal", "openshift", "--force", "--allow-large-images", "--hook-image", program("midships-hook")]
     output(bed.net(program("midships"), "publish", address, *bed.plain, *how))
-    bed.images("redis:8.8")
+    bed.images("redis:7.2")
     with bed.namespace("accept-portal-own-fields") as namespace, values_file(submitted[-1]) as values:
         options = ["-n", namespace, "--values", values, "--timeout", "10m"]
         output([*bed.helm(), "install", "shop", f"{address}/billed-cache", *bed.plain, *options])

@@ -6,7 +6,6 @@ import json
 import secrets
 import signal
 from datetime import UTC, datetime
-from typing import Any
 
 from .authority import Authority
 from .bed import command_result, output, program
@@ -14,14 +13,15 @@ from .chart_release import ChartRelease, Helm
 from .compatibility import released_chart
 from .guide import Guide
 from .judging import JUDGED_BROKERS, LOAD_NAMES, RABBITMQ_PLUGINS, UNREPLICATED, Baseline, expect_none, judge_of, judged
-from .kubernetes import lives, ready
+from .kubernetes import lives
 from .load import Load
 from .object_store import ObjectStore
 from .rabbitmq_release import RabbitMQ
 from .redis_release import SENTINEL, RedisRelease
-from .release import Release
+from .release import OpenRelease, Release
 from .rocketmq_client import Server
-from .sabotage import hook_processes, pod_processes
+from .sabotage import hook_processes
+from .safe_defaults import kill
 from .trial import Trial, scenario, until
 
 PAGE, RELEASED = "production.md", "3999e7f"
@@ -57,18 +57,6 @@ def create_certificate(guide: Guide) -> None:
     release = guide.release
     body = {"metadata": {"name": "orders-tls"}, "stringData": Authority(guide.home / "ca").secret()}
     release.bed.api.create("secrets", release.namespace, body)
-
-
-def kill(release: ChartRelease, pod: str, server: str) -> None:
-    """Kills a pod's server, and waits until it is ready again."""
-
-    def state() -> dict[str, Any]:
-        return next(it for it in release.pods() if it["metadata"]["name"] == pod)
-
-    before = lives([state()])
-    for process in pod_processes(release, f"statefulset.kubernetes.io/pod-name={pod}", server):
-        process.signal(signal.SIGKILL)
-    until(f"{pod} has restarted", lambda: lives([state()]) != before and ready(state()), 300, every=2)
 
 
 def redis(trial: Trial) -> None:
@@ -156,7 +144,7 @@ def rocketmq(trial: Trial) -> None:
     """Controllers for a recorded release: first without hooks, then under load and with a killed Job."""
     with trial.bed.namespace("accept-production-rocketmq") as namespace:
         values = {"brokers": {**JUDGED_BROKERS["brokers"], "groups": 2}, "controllers": {"count": 1}}
-        release = Release(trial, namespace, "5.4.0", name="orders", values=values)
+        release = OpenRelease(trial, namespace, "5.4.0", name="orders", values=values)
         install_released(release)
         with judged(release, LOAD_NAMES, without=["scheduled messages"]):
             backup = {"enabled": True, "continuous": {"enabled": True}, "destination": ObjectStore(trial, namespace).location}
@@ -233,7 +221,7 @@ def users(trial: Trial) -> None:
         shop = {"name": "shop", "secretName": "keys", "secretKey": "first", "publish": ["orders"], "subscribe": ["orders"], "groups": ["g"]}
         access = {"secretName": "keys", "enforced": True, "users": [shop]}
         topics = {"topics": [{"name": "orders"}, {"name": "bills"}], "consumerGroups": [{"name": "g"}]}
-        release = Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1}, "accessControl": access, **topics})
+        release = OpenRelease(trial, namespace, "5.4.0", values={"brokers": {"groups": 1}, "accessControl": access, **topics})
         release.install()
         addresses, before = [broker.address for broker in brokers(release).values()], lives(release.pods())
 

@@ -20,7 +20,7 @@ from .trial import Failed, Trial, scenario, until
 
 # Above those of other scenarios, and below most that the cluster gives out by itself.
 FIRST, FIRST_TLS, FIRST_BUS = 30_400, 30_500, 30_600
-PORTS = {"nodePorts": True, "firstNodePort": FIRST, "firstTlsNodePort": FIRST_TLS, "firstBusNodePort": FIRST_BUS}
+PORTS = {"nodePorts": True, "allowPlaintextBus": True, "firstNodePort": FIRST, "firstTlsNodePort": FIRST_TLS, "firstBusNodePort": FIRST_BUS}
 PORTS_OF_SHARD = 5
 OTHERS = 25  # by how much other ports are above
 NODES = ("node1", "node2", "node3")
@@ -227,7 +227,7 @@ def check_kept(release: RedisRelease) -> None:
     result = release.apply("upgrade", {"outside": {"nodePorts": False}})
     trial.check(result.returncode != 0, "the ports were taken away under the servers")
     told_of(trial, release, "outside.nodePorts")
-    release.change({"outside": {"nodePorts": True}})
+    release.change({"outside": {"nodePorts": True, "allowPlaintextBus": True}})
     trial.equal(lives(release.pods()), before, "uid and restarts of each server after a refusal")
     check_announced(release, FIRST)
 

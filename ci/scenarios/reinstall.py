@@ -9,7 +9,7 @@ from .chart_release import ChartRelease
 from .metadata_backup import stop_servers
 from .rabbitmq_release import RabbitMQ, declared
 from .redis_release import RedisRelease
-from .release import Release
+from .release import OpenRelease
 from .rocketmq_client import ONE_BROKER, PUT_GROUP, Server
 from .trial import Trial, scenario, until
 
@@ -54,7 +54,7 @@ def redis(trial: Trial, namespace: str) -> None:
 
 def rocketmq(trial: Trial, namespace: str) -> None:
     """4.5 on the data of 5.4."""
-    release = Release(trial, namespace, "5.4.0", "topics", {"brokers": ONE_BROKER, "topics": [{"name": "orders", "queues": 1}]})
+    release = OpenRelease(trial, namespace, "5.4.0", "topics", {"brokers": ONE_BROKER, "topics": [{"name": "orders", "queues": 1}]})
     release.install()
 
     def broker() -> Server:

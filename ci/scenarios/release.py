@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import subprocess
 from dataclasses import dataclass
 from typing import ClassVar
 
+from . import rocketmq_remoting
 from .bed import merged, output
 from .chart_release import ChartRelease, Helm, full_name
 from .kubernetes import lives
@@ -55,21 +57,12 @@ SMALL = {
 IDLER = {"configuration": {"timerFlushIntervalMs": 60_000, "transactionMetricFlushInterval": 300}}
 ROUTE_REFRESH_SECONDS = SMALL["brokers"]["clientRouteRefreshSeconds"]
 CHART = "rocketmq"
-# Tells a server something and prints the code of its answer: a frame is the length of all that follows, that of the header, and
-# the header.
-TELL = """
-import json, socket, struct, sys
-host, port, code, fields = sys.argv[1], int(sys.argv[2]), int(sys.argv[3]), json.loads(sys.argv[4])
-header = {"code": code, "language": "OTHER", "version": 0, "opaque": 1, "flag": 0, "serializeTypeCurrentRPC": "JSON"}
-text = json.dumps({**header, "extFields": fields}).encode()
-body = sys.argv[5].encode()
-with socket.create_connection((host, port), 5) as connection:
-    connection.sendall(struct.pack(">ii", 4 + len(text) + len(body), len(text)) + text + body)
-    head = connection.recv(8, socket.MSG_WAITALL)
-    length = struct.unpack(">ii", head)[1]
-    answer = json.loads(connection.recv(length, socket.MSG_WAITALL))
-    print(answer["code"])
-"""
+# The speed and the openness that the defaults give up.
+OPEN = {
+    "accessControl": {"enforced": False},
+    "networkPolicy": {"namespaces": ["*"]},
+    "brokers": {"replication": "Asynchronous", "flush": "Asynchronous"},
+}
 
 
 @dataclass
@@ -84,6 +77,20 @@ class Release(ChartRelease):
         is_old = self.version.startswith("4.")
         own = {"nameServers": image, "proxy": image, "controllers": image, "brokers": image if is_old else {**image, **IDLER}}
         self.values = merged(merged(SMALL, own), self.values)
+        if is_old and self.values["brokers"]["replicasPerGroup"]:
+            self.values = merged({"accessControl": OPEN["accessControl"]}, self.values)
+
+    @property
+    def generated_keys(self) -> tuple[str, ...]:
+        """The generated Secrets of the administrator and of an application, if the release enforces them."""
+        names = [f"{self.full_name}-{suffix}" for suffix in ("keys", "application")]
+        found = [name for name in names if self.bed.api.get("secrets", self.namespace, name)]
+        return (found[0], found[-1]) if found else ()
+
+    def keys(self, secret: str) -> str:
+        """The access key and the secret key in a Secret."""
+        data = self.bed.api.get("secrets", self.namespace, secret)["data"]
+        return " ".join(base64.b64decode(data[key]).decode() for key in ("accessKey", "secretKey"))
 
     @property
     def product(self) -> str:
@@ -130,7 +137,9 @@ class Release(ChartRelease):
     def tell(self, pod: str, port: int, code: int, fields: dict[str, str], body: str = "") -> int:
         """Tells one of its servers something, and returns the code with which it answers: 0 where it does so."""
         address = self.bed.api.get("pods", self.namespace, f"{self.full_name}-{pod}")["status"]["podIP"]
-        return int(output(self.bed.net("python3", "-c", TELL, address, port, code, json.dumps(fields), body)))
+        keys = "".join(self.keys(secret) for secret in self.generated_keys[:1] if pod.startswith("broker"))
+        command = self.bed.net("python3", "-I", rocketmq_remoting.__file__, f"{address}:{port}", code, json.dumps(fields), body)
+        return json.loads(output(command, input=keys))["code"]
 
     @property
     def elected(self) -> bool:
@@ -146,3 +155,12 @@ class Release(ChartRelease):
         """The name servers that a broker would read if it started now."""
         configuration = self.bed.api.get("configmaps", self.namespace, f"{self.full_name}-brokers") or {}
         return configuration.get("data", {}).get("name-servers", "").strip().split(";")
+
+
+@dataclass
+class OpenRelease(Release):
+    """A release for clients without keys or in other namespaces, for the steps that enable ACL, and for replicas that lag."""
+
+    def __post_init__(self) -> None:
+        self.values = merged(OPEN, self.values)
+        super().__post_init__()

@@ -12,7 +12,7 @@ from .bed import command_result, output, program
 from .checks import passes
 from .kubernetes import lives
 from .load import TOPIC, Load, now
-from .release import Release
+from .release import OpenRelease, Release
 from .rocketmq_proxy import BROKERS, GRPC, settled
 from .rocketmq_restarts import renewed, rolled
 from .rocketmq_variants import replace_drained
@@ -33,7 +33,7 @@ ASKED_WHO, ASKED_WHO_BY_4 = "code 16", "AclException"
 def brokers(trial: Trial) -> None:
     """5.5.0: access control is turned on under load in two upgrades, and off again; who does not sign, or wrongly, is refused."""
     with trial.bed.namespace("accept-access") as namespace:
-        release = Release(trial, namespace, "5.5.0", values={"nameServers": {"count": 1}})
+        release = OpenRelease(trial, namespace, "5.5.0", values={"nameServers": {"count": 1}})
         keys = make_secrets(release)
         release.install()
         load = Load(release, watched=2, secrets=(ADMINISTRATOR, APPLICATION))
@@ -67,7 +67,7 @@ def proxies(trial: Trial) -> None:
     """5.5.0: the same for clients of gRPC, whom the proxies ask who they are; a stranger is refused there."""
     with trial.bed.namespace("accept-access-proxy") as namespace:
         values = {"brokers": BROKERS, "proxy": {"enabled": True, "replicas": 1}}
-        release = Release(trial, namespace, "5.5.0", values=values)
+        release = OpenRelease(trial, namespace, "5.5.0", values=values)
         make_secrets(release)
         release.install()
         through = f"--endpoints {release.proxy(GRPC)}"
@@ -91,7 +91,7 @@ def fresh(trial: Trial) -> None:
     """5.5.0: installed with access control: a drain is signed, and a new group has the users of the Secret."""
     with trial.bed.namespace("accept-access-fresh") as namespace:
         values = {"brokers": {"replicasPerGroup": 0}, "accessControl": {"secretName": ADMINISTRATOR, "enforced": True}}
-        release = Release(trial, namespace, "5.5.0", values=values)
+        release = OpenRelease(trial, namespace, "5.5.0", values=values)
         keys = make_secrets(release)
         release.install()
         load = Load(release, watched=1, secrets=(ADMINISTRATOR, APPLICATION))
@@ -111,7 +111,7 @@ def by_file(trial: Trial) -> None:
     """4.9.7 without replicas: access control is turned on under load in two upgrades, and stays on with a new group and with 5.4.0."""
     with trial.bed.namespace("accept-access-4") as namespace:
         values = {"nameServers": {"count": 1}, "brokers": {"replicasPerGroup": 0}}
-        release = Release(trial, namespace, "4.9.7", values=values)
+        release = OpenRelease(trial, namespace, "4.9.7", values=values)
         keys = make_secrets(release)
         release.install()
         trial.bed.images("rocketmq:5.4.0")
@@ -146,7 +146,7 @@ def by_file_fresh(trial: Trial) -> None:
     """4.5.0: installed with access control; another administrator takes over by other Secrets under load, and then it is turned off."""
     with trial.bed.namespace("accept-access-4-5-0") as namespace:
         values = {"brokers": {"replicasPerGroup": 0}, "accessControl": {"secretName": ADMINISTRATOR, "enforced": True}}
-        release = Release(trial, namespace, "4.5.0", values=values)
+        release = OpenRelease(trial, namespace, "4.5.0", values=values)
         keys = make_secrets(release)
         release.install()
         load = Load(release, watched=1, secrets=(ADMINISTRATOR, APPLICATION))

@@ -9,7 +9,7 @@ from tempfile import TemporaryDirectory
 
 from .bed import output
 from .kubernetes import ready
-from .release import Release
+from .release import OpenRelease, Release
 from .rocketmq_access import ADMINISTRATOR, make_secrets
 from .rocketmq_tls import ENFORCED_FROM_START, authorities
 from .trial import Trial, scenario, until
@@ -31,7 +31,7 @@ def console(trial: Trial) -> None:
             **ENFORCED_FROM_START,
             "accessControl": {"secretName": ADMINISTRATOR, "enforced": True},
         }
-        release = Release(trial, namespace, "5.5.0", values=values)
+        release = OpenRelease(trial, namespace, "5.5.0", values=values)
         make_secrets(release)
         password = secrets.token_urlsafe(24)
         people = {"metadata": {"name": PEOPLE}, "stringData": {"users.properties": f"operator={password},1\n"}}

@@ -21,7 +21,7 @@ from .java_program import JavaProgram, java_program
 from .judging import JUDGED_BROKERS, JUDGED_ELECTED, Baseline, judged
 from .load import now
 from .member_operations import act, refuse
-from .release import Release
+from .release import OpenRelease, Release
 from .rocketmq_client import Server
 from .rocketmq_lost_master import MASTER, REPLICA, lose_volume, shell
 from .sabotage import pod_processes
@@ -138,7 +138,7 @@ def installed(trial: Trial, version: str, is_judged: bool = False) -> Iterator[G
     """A group whose idle topics and retry queue have been consumed."""
     trial.note(f"MIDSHIPS_SEED={commit_seed()}")
     with trial.bed.namespace(f"accept-{trial.scenario}") as namespace, ExitStack() as stack:
-        release = Release(trial, namespace, version, values=merged(VALUES, JUDGED_BROKERS if is_judged and version >= "5" else {}))
+        release = OpenRelease(trial, namespace, version, values=merged(VALUES, JUDGED_BROKERS if is_judged and version >= "5" else {}))
         release.install()
         home, baseline = stack.enter_context(tempfile.TemporaryDirectory()), None
         if is_judged:
@@ -228,7 +228,7 @@ def queue_offsets(trial: Trial, version: str) -> None:
 def copies_with_controllers(trial: Trial) -> None:
     """A rolling restart and a failover elect replicas that missed deleted topics and expired queues. Clients see no difference."""
     with trial.bed.namespace(f"accept-{trial.scenario}") as namespace:
-        release = Release(trial, namespace, "5.4.0", values=JUDGED_ELECTED)
+        release = OpenRelease(trial, namespace, "5.4.0", values=JUDGED_ELECTED)
         release.install()
         with judged(release) as baseline:
             trial.check("replica-inconsistent" in findings(release), "doctor does not report the recreated topics")
@@ -249,7 +249,7 @@ def copies_with_controllers(trial: Trial) -> None:
 def lost_queue(trial: Trial) -> None:
     """`doctor` repairs a lost consume queue, with and without a replica. After a clean restart, a silent replica needs no consent."""
     with trial.bed.namespace(f"accept-{trial.scenario}") as namespace:
-        release = Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1}})
+        release = OpenRelease(trial, namespace, "5.4.0", values={"brokers": {"groups": 1}})
         release.install()
         master = f"{release.full_name}-{MASTER}"
 

@@ -7,7 +7,7 @@ import json
 from .bed import CI, TESTBED, output
 from .checks import passes
 from .kubernetes import lives
-from .release import Release
+from .release import OpenRelease, Release
 from .rocketmq_client import ONE_BROKER, Server, balanced_ip
 from .rocketmq_outside import CLIENT, node_address
 from .trial import Trial, scenario
@@ -29,7 +29,7 @@ VALUES = {
 def declared_topics(trial: Trial) -> None:
     """5.4.0: declared topics are created, changed and never deleted; external clients use node and load balancer IPs."""
     with trial.bed.namespace("accept-declared-topics") as namespace:
-        release = Release(trial, namespace, "5.4.0", values=VALUES)
+        release = OpenRelease(trial, namespace, "5.4.0", values=VALUES)
         release.install()
         names = Server(f"{node_address(trial, 'node1')}:{FIRST_NODE_PORT}", "client")
         [(name, address)] = names.masters("orders").items()

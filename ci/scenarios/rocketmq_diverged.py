@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from .dead_node import findings, follow
 from .member_operations import act, refuse
-from .release import Release
+from .release import OpenRelease, Release
 from .rocketmq_groups import RUNTIME, asked
 from .rocketmq_lost_master import MASTER, REPLICA, lose_volume, send_to_new_topic, shell
 from .trial import Trial, scenario, until
@@ -44,7 +44,7 @@ def lose_message(release: Release, topic: str) -> None:
 def diverged(trial: Trial) -> None:
     """A replica that is ahead restores its master. One that differs at equal offsets is reported, and goes only with consent."""
     with trial.bed.namespace("accept-diverged") as namespace:
-        release = Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1}})
+        release = OpenRelease(trial, namespace, "5.4.0", values={"brokers": {"groups": 1}})
         release.install()
         send(release, "kept-1")
 
@@ -75,7 +75,7 @@ def diverged(trial: Trial) -> None:
 def given_up(trial: Trial) -> None:
     """A master loses its volume while its replica holds a partial message. Only the explicit field empties that group."""
     with trial.bed.namespace("accept-given-up") as namespace:
-        release = Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1}})
+        release = OpenRelease(trial, namespace, "5.4.0", values={"brokers": {"groups": 1}})
         release.install()
         lose_message(release, "lost")
         send_to_new_topic(release, "a-longer-message-than-the-lost-one")

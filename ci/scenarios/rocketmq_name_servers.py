@@ -8,7 +8,7 @@ from pathlib import Path
 from .bed import merged, output
 from .kubernetes import lives, versions
 from .load import ORDER_NAMESPACE, OWN_NAMESPACE, Load, now
-from .release import Release
+from .release import OpenRelease, Release
 from .trial import Trial, scenario, until
 
 
@@ -38,7 +38,7 @@ def progress(load: Load) -> str:
 def hot(trial: Trial) -> None:
     """5.4.0, two groups with a replica each: name servers 1, 2, 3, 1 under load, without any restart of a broker."""
     with trial.bed.namespace("accept-hot") as namespace:
-        release = Release(trial, namespace, "5.4.0", values={"nameServers": {"keyValueNamespaces": [OWN_NAMESPACE]}})
+        release = OpenRelease(trial, namespace, "5.4.0", values={"nameServers": {"keyValueNamespaces": [OWN_NAMESPACE]}})
         release.install()
         before = release.broker_lives()
         trial.equal(len(before), 4, "brokers")
@@ -54,7 +54,7 @@ def hot(trial: Trial) -> None:
 def rolling(trial: Trial, version: str) -> None:
     """With restarts allowed, name servers go from 1 to 2 and back under load. Brokers drain and restart one at a time."""
     with trial.bed.namespace(f"accept-rolling-{version.replace('.', '-')}") as namespace:
-        release = Release(trial, namespace, version, values={"brokers": {"allowRestart": True}})
+        release = OpenRelease(trial, namespace, version, values={"brokers": {"allowRestart": True}})
         release.install()
         load = Load(release, watched=2)
         for count in (2, 1):
@@ -69,7 +69,7 @@ def rolling(trial: Trial, version: str) -> None:
 def refused(trial: Trial, version: str) -> None:
     """If brokers need a restart that is not allowed, an upgrade to two name servers fails with the reason and changes nothing."""
     with trial.bed.namespace(f"accept-refused-{version.replace('.', '-')}") as namespace:
-        release = Release(trial, namespace, version, values={"brokers": {"groups": 1, "replicasPerGroup": 0, "allowRestart": False}})
+        release = OpenRelease(trial, namespace, version, values={"brokers": {"groups": 1, "replicasPerGroup": 0, "allowRestart": False}})
         release.install()
         own = {f"configmaps/{release.full_name}-journal", f"configmaps/{release.full_name}-operations"}
         before = settled(trial, namespace, own)
@@ -89,7 +89,7 @@ def refused(trial: Trial, version: str) -> None:
 def no_change(trial: Trial) -> None:
     """helm upgrade without a change and with a newer chart version: no pod restarts, nothing is written, Jobs take seconds."""
     with trial.bed.namespace("accept-no-change") as namespace:
-        release = Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1}})
+        release = OpenRelease(trial, namespace, "5.4.0", values={"brokers": {"groups": 1}})
         release.install()
         # The third tells the number of the revision.
         own = {f"configmaps/{release.full_name}-{part}" for part in ("journal", "operations", "after")}

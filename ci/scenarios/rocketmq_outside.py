@@ -10,7 +10,7 @@ from pathlib import Path
 
 from .bed import CI, TESTBED, output, program
 from .load import Load
-from .release import ROUTE_REFRESH_SECONDS, Release
+from .release import ROUTE_REFRESH_SECONDS, OpenRelease, Release
 from .rocketmq_proxy import BROKERS, GRPC, change, check_metrics
 from .rocketmq_transfer import told_of
 from .rocketmq_variants import replace
@@ -89,7 +89,7 @@ def outside(trial: Trial) -> None:
     with trial.bed.namespace("accept-outside") as namespace:
         proxy = {"enabled": True, "replicas": 2, "service": {"type": "LoadBalancer"}}
         values = {"brokers": BROKERS, "proxy": proxy, "metrics": {"enabled": True}}
-        release = Release(trial, namespace, "5.5.0", values=values)
+        release = OpenRelease(trial, namespace, "5.5.0", values=values)
         release.install()
         load = Load(release, watched=1)
         name = f"{release.full_name}-proxy"
@@ -164,7 +164,7 @@ def check_followed(release: Release) -> None:
 def brokers_outside(trial: Trial) -> None:
     """5.5.0: brokers get balanced addresses under load without a restart; a client outside follows a master to another address."""
     with trial.bed.namespace("accept-brokers-outside") as namespace:
-        release = Release(trial, namespace, "5.5.0")
+        release = OpenRelease(trial, namespace, "5.5.0")
         release.install()
         load = Load(release, watched=1)
         lives = release.broker_lives()
@@ -195,7 +195,7 @@ def brokers_outside_of_four(trial: Trial) -> None:
     """4.9.7: brokers with ports of nodes from the start, where replicas follow them; the ports cannot be taken away."""
     with trial.bed.namespace("accept-brokers-outside-4-9-7") as namespace:
         outside = {"nodePorts": True, "firstNodePort": FIRST_NODE_PORT}
-        release = Release(trial, namespace, "4.9.7", values={"outside": outside})
+        release = OpenRelease(trial, namespace, "4.9.7", values={"outside": outside})
         release.install()
         load = Load(release, watched=1)
         nodes = itertools.cycle(node_address(trial, f"node{number}") for number in (1, 2, 3))

@@ -22,7 +22,7 @@ from .load import now
 from .object_store import ObjectStore, backup_command
 from .redis_cluster_site import age_key
 from .redis_point_in_time import REFUSED, TARGET_LOSS_SECONDS, await_recorded, listed, recorder
-from .release import Release
+from .release import OpenRelease, Release
 from .rocketmq_controllers import ELECTED
 from .rocketmq_history import REREAD, times
 from .sabotage import pod_processes
@@ -69,7 +69,7 @@ class Site:
             "networkPolicy": {"enabled": True},
             "backup": {"enabled": True, "schedule": "", "destination": store.location, "encryption": encryption},
         }
-        return cls(Release(trial, namespace, "5.4.0", values=merged(ELECTED, values)), keys)
+        return cls(OpenRelease(trial, namespace, "5.4.0", values=merged(ELECTED, values)), keys)
 
     def client(self, home: str) -> AbstractContextManager[JavaProgram]:
         """The Java client."""
@@ -191,8 +191,8 @@ def restore_messages(trial: Trial) -> None:
         store = ObjectStore(trial, namespace)
         backup = {"enabled": True, "schedule": "", "destination": store.location}
         values = {"brokers": {"groups": 1, "replication": "Synchronous"}, "backup": backup}
-        source = Release(trial, namespace, "4.9.7", "old", merged(values, DECLARED))
-        target = Release(trial, namespace, "4.9.7", "new", merged(values, RECORDED))
+        source = OpenRelease(trial, namespace, "4.9.7", "old", merged(values, DECLARED))
+        target = OpenRelease(trial, namespace, "4.9.7", "new", merged(values, RECORDED))
         source.install()
         with java_program(trial.bed, Path(home), ["Courier", source.name_server(0)]) as client:
             read = consume_for_a_while(client)

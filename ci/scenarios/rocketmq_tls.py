@@ -11,7 +11,7 @@ from .authority import Authority, presented
 from .checks import passes
 from .kubernetes import lives
 from .load import Load, now
-from .release import Release
+from .release import OpenRelease, Release
 from .rocketmq_access import ADMINISTRATOR, APPLICATION, asked, check_replica_asks, make_secrets, refused
 from .rocketmq_controllers import ELECTED
 from .rocketmq_proxy import BROKERS, GRPC, settled
@@ -49,7 +49,7 @@ def authorities(release: Release) -> Iterator[tuple[Authority, Authority]]:
 def brokers(trial: Trial) -> None:
     """5.5.0: TLS is turned on under load in two upgrades, its certificate replaced, and no longer enforced; wrong Secrets are refused."""
     with trial.bed.namespace("accept-tls") as namespace:
-        release = Release(trial, namespace, "5.5.0", values={"nameServers": {"count": 1}})
+        release = OpenRelease(trial, namespace, "5.5.0", values={"nameServers": {"count": 1}})
         with authorities(release) as (own, other):
             release.install()
             load = Load(release, watched=1)
@@ -86,7 +86,7 @@ def brokers(trial: Trial) -> None:
 def ends(trial: Trial) -> None:
     """5.5.0: TLS is turned off under load of clients that speak plain text: brokers before name servers."""
     with trial.bed.namespace("accept-tls-ends") as namespace:
-        release = Release(trial, namespace, "5.5.0", values={"nameServers": {"count": 1}, **NAMED})
+        release = OpenRelease(trial, namespace, "5.5.0", values={"nameServers": {"count": 1}, **NAMED})
         with authorities(release):
             release.install()
             load = Load(release, watched=1)
@@ -110,7 +110,7 @@ def fresh(trial: Trial) -> None:
             **ENFORCED_FROM_START,
             "accessControl": {"secretName": ADMINISTRATOR, "enforced": True},
         }
-        release = Release(trial, namespace, "5.5.0", values=values)
+        release = OpenRelease(trial, namespace, "5.5.0", values=values)
         keys = make_secrets(release)
         with authorities(release) as (own, other):
             release.install()
@@ -135,7 +135,7 @@ def proxies(trial: Trial) -> None:
     # With one name server a proxy refuses messages while that one is restarted.
     with trial.bed.namespace("accept-tls-proxy") as namespace:
         values = {"nameServers": {"count": 2}, "brokers": BROKERS, "proxy": {"enabled": True, "replicas": 1}}
-        release = Release(trial, namespace, "5.5.0", values=values)
+        release = OpenRelease(trial, namespace, "5.5.0", values=values)
         with authorities(release):
             release.install()
             through = f"--endpoints {release.proxy(GRPC)}"
@@ -161,7 +161,7 @@ def oldest(trial: Trial) -> None:
     """4.5.0, the oldest: installed with TLS, a master drains itself, and a certificate is replaced under load."""
     with trial.bed.namespace("accept-tls-4-5-0") as namespace:
         values = {"nameServers": {"count": 1}, "brokers": {"replicasPerGroup": 0}, **ENFORCED_FROM_START}
-        release = Release(trial, namespace, "4.5.0", values=values)
+        release = OpenRelease(trial, namespace, "4.5.0", values=values)
         with authorities(release) as (own, other):
             release.install()
             load = Load(release, watched=1, tls=CERTIFICATES)
@@ -177,7 +177,7 @@ def oldest(trial: Trial) -> None:
 def elected(trial: Trial) -> None:
     """5.4.0, TLS and elected masters: a new heap restarts each broker once under load, and each master hands its group over before."""
     with trial.bed.namespace("accept-tls-controllers") as namespace:
-        release = Release(trial, namespace, "5.4.0", values={**ELECTED, **ENFORCED_FROM_START})
+        release = OpenRelease(trial, namespace, "5.4.0", values={**ELECTED, **ENFORCED_FROM_START})
         with authorities(release):
             release.install()
             load = Load(release, watched=1, tls=CERTIFICATES)

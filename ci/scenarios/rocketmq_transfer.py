@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from .chart_release import Helm, journal_entries
 from .declining import GOING_AWAY, SYSTEM_BUSY, SYSTEM_ERROR, Declining, Error
 from .load import ORDER_NAMESPACE, QUEUES, TOPIC, Load
-from .release import Release
+from .release import OpenRelease, Release
 from .rocketmq_groups import GROUPS, TOPICS, asked
 from .sabotage import Saboteur
 from .trial import Failed, Trial, scenario, until
@@ -91,7 +91,7 @@ def both(trial: Trial, version: str, namespaces: int = 1, **brokers: object) -> 
     with trial.bed.namespace(f"accept-source{mark}") as first, trial.bed.namespace(f"accept-target{mark}") as other:
         second = first if namespaces == 1 else other
         one = {"groups": 1, "replicasPerGroup": 0, **brokers}
-        source = Release(trial, first, version, name="old", values={"brokers": one})
+        source = OpenRelease(trial, first, version, name="old", values={"brokers": one})
         source.install()
         # Before there is a target, which would get its share of the queues.
         load = Load(source, watched=1, groups=",".join(CONSUMERS), more="--more-topics 1 --more-groups 1")
@@ -104,7 +104,7 @@ def beside(source: Release, namespace: str, brokers: dict) -> Release:
     """Installs a release that uses the name servers of another one."""
     owner = {"name": source.name, "namespace": source.namespace, "count": source.values["nameServers"]["count"]}
     shared = {"source": "Release", "release": owner}
-    target = Release(source.trial, namespace, source.version, name="new", values={"brokers": brokers, "nameServers": shared})
+    target = OpenRelease(source.trial, namespace, source.version, name="new", values={"brokers": brokers, "nameServers": shared})
     target.install()
     return target
 
@@ -180,7 +180,7 @@ def pairs(source: Release, load: Load) -> dict:
 def within(trial: Trial) -> None:
     """5.5.0: an ordered topic leaves one group of a cluster and stays there to be read; broadcasting and a second transfer are refused."""
     with trial.bed.namespace("accept-transfer-within") as namespace:
-        cluster = Release(trial, namespace, "5.5.0", values={"brokers": {"replicasPerGroup": 0}})
+        cluster = OpenRelease(trial, namespace, "5.5.0", values={"brokers": {"replicasPerGroup": 0}})
         cluster.install()
         load = Load(cluster, watched=1, groups="load-a,load-broadcast", more=f"--order {TOPIC}")
         leaving, staying = sorted(cluster.brokers())
@@ -296,7 +296,7 @@ def refused(trial: Trial) -> None:
     """5.5.0: other name servers, and a group that is away with messages left: refused before anything is changed."""
     with both(trial, "5.5.0") as (source, target, _):
         before = kept(source)
-        apart = Release(trial, source.namespace, "5.5.0", name="apart", values={"brokers": {"groups": 1, "replicasPerGroup": 0}})
+        apart = OpenRelease(trial, source.namespace, "5.5.0", name="apart", values={"brokers": {"groups": 1, "replicasPerGroup": 0}})
         apart.install()
         release = Transfer(source, apart, "elsewhere")
         result = release.apply("install")

@@ -8,7 +8,7 @@ import time
 from typing import Any
 
 from .bed import merged
-from .release import Release
+from .release import OpenRelease, Release
 from .rocketmq_access import ADMINISTRATOR, make_secrets
 from .rocketmq_client import PUT_GROUP, PUT_TOPIC, Server
 from .rocketmq_transfer import Transfer
@@ -91,7 +91,7 @@ def visibility(trial: Trial) -> None:
     """5.4.0, elected masters, access control: new topics survive failovers, and users reach a new group and a transfer's target."""
     with trial.bed.namespace("accept-visibility") as namespace:
         values = {**ACCESS, "controllers": {"enabled": True, "count": 1}, "nameServers": {"count": 1}, "brokers": BROKERS}
-        release = Release(trial, namespace, "5.4.0", name="old", values=values)
+        release = OpenRelease(trial, namespace, "5.4.0", name="old", values=values)
         keys = "{accessKey} {secretKey}".format(**make_secrets(release)[ADMINISTRATOR])
         release.install()
         group = Group(release, keys)
@@ -122,7 +122,7 @@ def visibility(trial: Trial) -> None:
 
         shared = {"source": "Release", "release": {"name": release.name, "namespace": namespace, "count": 1}}
         values = merged(ACCESS, {"brokers": {"groups": 1, "replicasPerGroup": 0}, "nameServers": shared})
-        target = Release(trial, namespace, "5.4.0", name="new", values=values)
+        target = OpenRelease(trial, namespace, "5.4.0", name="new", values=values)
         target.install()
         Transfer(release, target, topic="parcels", accessControl={"secretName": ADMINISTRATOR}).succeed("install")
         _, master = Group(target, keys).master()

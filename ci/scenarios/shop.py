@@ -12,7 +12,7 @@ from .chart_release import ChartRelease
 from .programs import python_programs
 from .rabbitmq_release import RabbitMQ
 from .redis_release import CLUSTER, SENTINEL, STANDALONE, RedisRelease
-from .release import Release
+from .release import OpenRelease
 from .round_trip import GROUP, TOPIC
 from .trial import Trial
 
@@ -41,7 +41,7 @@ def release_of(trial: Trial, namespace: str, chart: str, values: dict[str, Any])
     """A release that is not installed yet."""
     if chart == "rocketmq":
         own = {"brokers": {"groups": 1}, "topics": [{"name": TOPIC, "queues": 2}], "consumerGroups": [{"name": GROUP}]}
-        return Release(trial, namespace, "5.4.0", values=merged(own, values))
+        return OpenRelease(trial, namespace, "5.4.0", values=merged(own, values))
     if chart == "rabbitmq":
         trial.bed.api.create("secrets", namespace, {"metadata": {"name": "users"}, "stringData": {"shop": PASSWORD}})
         return RabbitMQ(trial, namespace, values=merged({"replicas": 1, "topology": TOPOLOGY}, values))

@@ -20,7 +20,7 @@ from .authority import Authority
 from .bed import merged, output, program
 from .judging import witness_in
 from .kubernetes import lives
-from .release import Release
+from .release import OpenRelease, Release
 from .rocketmq_proxy import BROKERS, settled
 from .sabotage import pod_processes
 from .stock_clients import Application, Applications, running
@@ -59,7 +59,7 @@ def stock_clients(trial: Trial, is_secured: bool) -> None:
     members = clients()
     with trial.bed.namespace(f"accept-stock-rocketmq{'-secured' if is_secured else ''}") as namespace:
         shutil.rmtree(trial.bed.explanations / namespace, ignore_errors=True)  # with the broadcast offsets of an earlier run
-        release = Release(trial, namespace, "5.4.0", values=merged(VALUES, SECURED if is_secured else {}))
+        release = OpenRelease(trial, namespace, "5.4.0", values=merged(VALUES, SECURED if is_secured else {}))
         administrator = new_keys(release, "administrator")
         authority = secure(release) if is_secured else ""
         release.install()

@@ -14,7 +14,7 @@ from typing import Any
 from .bed import CI, TESTBED, command_result, output, program
 from .chart_release import ChartRelease
 from .rabbitmq_release import RabbitMQ
-from .release import Release
+from .release import OpenRelease
 from .rocketmq_client import ONE_BROKER, Server, balanced_ip
 from .rocketmq_outside import CLIENT
 from .trial import Failed, Trial, scenario, until
@@ -64,7 +64,7 @@ def rocketmq_sites(trial: Trial, east: str, west: str) -> None:
     """Install a name server and a broker at each site, then lose one site under load."""
     addresses = []
     for site in (east, west):
-        names = Release(trial, site, ROCKETMQ, "names", {"brokers": {"enabled": False}, "outside": {"loadBalancers": True}})
+        names = OpenRelease(trial, site, ROCKETMQ, "names", {"brokers": {"enabled": False}, "outside": {"loadBalancers": True}})
         names.install()
         addresses.append(f"{balanced_ip(names, 'name-server')}:9876")
     values = {
@@ -74,7 +74,7 @@ def rocketmq_sites(trial: Trial, east: str, west: str) -> None:
         "topics": [{"name": "orders", "queues": 2}],
         "consumerGroups": [{"name": "billing"}],
     }
-    first, second = (Release(trial, site, ROCKETMQ, values=values) for site in (east, west))
+    first, second = (OpenRelease(trial, site, ROCKETMQ, values=values) for site in (east, west))
     first.install()
     trial.check("`east-0` is taken" in second.refused("install", {}), "the refusal names the broker")
     second.succeed("upgrade", {"brokers": {"namePrefix": "west"}})

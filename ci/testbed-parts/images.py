@@ -1,6 +1,7 @@
 """The images that run in the bed: built on demand, kept in the cache, pushed into the bed's registry."""
 
 import json
+import re
 import shutil
 import tarfile
 import tempfile
@@ -121,10 +122,19 @@ def transport(path):
         return "oci-archive" if "oci-layout" in {name.removeprefix("./") for name in archive.getnames()} else "docker-archive"
 
 
+def aliases():
+    """The exact tag that the charts choose for each series. The bed's image of that series can have an older patch."""
+    text = "".join(path.read_text() for path in PARTS.parents[1].glob("charts/*/versions.yaml"))
+    rows = re.findall(r'repository: (\S+)\n +tag: "(.+)"\n +exactTag: "(.+)"', text)
+    return {f"{name}:{tag}": f"{name}:{exact}" for name, tag, exact in rows}
+
+
 def push_built(layout):
-    """Pushes an image of the cache under its own name."""
+    """Pushes an image of the cache under its own name, and under the exact tag of its series."""
     name, version, _ = layout.name.rsplit("-", 2)
-    push(layout, repository(f"{name}:{version}"))
+    reference = repository(f"{name}:{version}")
+    for target in {reference, aliases().get(reference, reference)}:
+        push(layout, target)
 
 
 def push_named(names):

@@ -12,7 +12,7 @@ LISTED = tomllib.loads((ROOT / "ci/advice.toml").read_text())
 
 class List(unittest.TestCase):
     def test_every_finding_is_listed_with_a_command(self) -> None:
-        advice_only = {"mixed-patch-versions", "no-backup", "no-failover", "version-unmaintained"}
+        advice_only = {"delivery-limit", "mixed-patch-versions", "no-backup", "no-failover", "version-unmaintained"}
         listed = {name for name, commands in LISTED["findings"].items() if commands or name in advice_only}
         self.assertEqual(set(findings(ROOT)), listed, "the first set is that of the sources; update ci/advice.toml")
 

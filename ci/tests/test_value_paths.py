@@ -18,8 +18,6 @@ STRING_PATH = re.compile(
 NAME_TEST = re.compile(r"<[%<][^\n]*?(?:(?<![$.\w])chart\s*(?:==|!=|(?:not )?in\s|is\s)|\[chart\])")
 # The files that need string paths, with their number. Most of them change values, which the view cannot do.
 ALLOWED = {
-    # Copies `hook.image` in order to compare two revisions without it.
-    "hooks/operations/guards/src/rollout.rs": 1,
     # These two derive values as the templates do.
     "src/model/src/fields/certificates.rs": 2,
     "src/model/src/fields/volume_size.rs": 1,

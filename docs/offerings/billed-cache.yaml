@@ -38,7 +38,7 @@ fields:
     maximum: 20
     sets: [tuning.configuration.maxmemory-samples]
 locked:
-  version: Redis 8.8
+  version: Redis 7.2
   extraManifests:
     - |
       apiVersion: v1

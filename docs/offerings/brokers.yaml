@@ -12,7 +12,6 @@ locked:
   nameServers: {source: Release, release: {name: shared, namespace: platform}}
   brokers:
     enabled: true
-    flush: Asynchronous
     # A volume here could be a hostPath, which the choices of the storage mode leave out.
     pod: {volumes: []}
 exposed:

@@ -8,12 +8,14 @@ icon: name-servers.svg
 locked:
   nameServers: {source: Own, pod: {volumes: []}}
   brokers: {enabled: false}
+  networkPolicy: {enabled: true}
 presets:
   nameServers: {count: 3}
 exposed:
   - path: nameServers.count
     minimum: 2
     maximum: 5
+  - path: networkPolicy.namespaces
   - path: nameServers.resources
     title: Memory and CPU
     titleZh: 内存与 CPU

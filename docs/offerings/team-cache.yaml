@@ -11,7 +11,7 @@ annotations:
 others: Locked
 hidden: [hook.image, imageRegistry, imagePullSecrets]
 locked:
-  version: Redis 8.8
+  version: Redis 7.2
   memory: {policy: allkeys-lru}
   connectionSecret: {enabled: true}
 presets:

@@ -3,7 +3,8 @@
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
-  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets "legacyDefaults" .midships.legacyDefaults) $.rendering }}
+  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets
+        "legacyDefaults" .midships.legacyDefaults "defaulted" (keys .midships.defaulted | sortAlpha)) $.rendering }}
   rendering.json: {{ toJson $input | quote }}
   desired.json: {{ dict "format" 1 "chart" "midships-console" "chartVersion" "0.8.0" "release" .Release.Name
       "namespace" .Release.Namespace "fullName" $.name "templates" $.digests "values" .midships.hookValues | toJson | quote }}

@@ -21,6 +21,7 @@
 {{- $hasMesh := or ($apis.Has "networking.istio.io/v1") ($apis.Has "networking.istio.io/v1beta1") ($apis.Has "linkerd.io/v1alpha2") }}
 {{- $assignsIds := and ($apis.Has "security.openshift.io/v1") (not $isLegacy) }}
 {{- $_ := set .midships "installed" $installed }}
+{{- $_ := set .midships "applied" (dig "data" "desired.json" "{}" $installed | fromJson | dig "values" (dict)) }}
 {{- $_ := set .midships "configMaps" (default (list) $all.items) }}
 {{- $_ := set .midships "isLive" $isLive }}
 {{- $_ := set .midships "hasFlux" $hasFlux }}
@@ -34,7 +35,8 @@
 {{- $_ := set .midships "createsSecrets" (or (not (empty .Values.extraManifests)) (contains "/charts/" .Template.BasePath) (not $isLive)) }}
 {{- end }}
 
-{{/* The default image of an unpublished chart is a Docker Hub name that this project does not own, so it is never pulled. */}}
+{{/* The default image of an unpublished chart is a Docker Hub name that this project does not own, so it is never pulled. A registry can be
+     a proxy for Docker Hub. */}}
 {{- define "nfs-storage@0.8.0.guardPlaceholder" -}}
 {{- end }}
 

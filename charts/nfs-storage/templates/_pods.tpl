@@ -59,7 +59,11 @@
 
 {{/* The constraints that spread a component over zones, and the user's $.constraints for the pods with $.peers. */}}
 {{- define "nfs-storage@0.8.0.topologySpread" }}
-      {{- if $.constraints }}
+      {{- $isApart := $.isApart }}
+      {{- range $.constraints }}
+      {{- $isApart = and $isApart (not (and (eq .topologyKey "kubernetes.io/hostname") (eq .whenUnsatisfiable "DoNotSchedule"))) }}
+      {{- end }}
+      {{- if or $isApart $.constraints }}
       topologySpreadConstraints:
         {{- range $.constraints }}
         - topologyKey: {{ .topologyKey | quote }}

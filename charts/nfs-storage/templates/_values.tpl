@@ -4,7 +4,7 @@
 {{- define "nfs-storage@0.8.0.prepare" -}}
 {{- if not .midships }}
 {{- $fields := .Files.Get "fields.json" | mustFromJson }}
-{{- $_ := set . "midships" (dict "warnings" (list) "includes" $fields.includes "pods" (dict) "rules" (.Files.Get "rules.json" | mustFromJson)) }}
+{{- $_ := set . "midships" (dict "warnings" (list) "includes" $fields.includes "pods" (dict) "defaulted" (dict) "rules" (.Files.Get "rules.json" | mustFromJson)) }}
 {{- include "nfs-storage@0.8.0.normalize" (dict "value" .Values "shape" $fields.shape "path" "" "state" .midships) }}
 {{- include "nfs-storage@0.8.0.detectPlatform" . }}
 {{- range $fields.globals }}
@@ -31,6 +31,7 @@
         {{- $source := ternary "cleared" "default" (and (hasKey $field "cleared") (not $.isNew)) }}
         {{- $_ := set $value $name (ternary (dict) (get $field $source) $isGroup) }}
         {{- $_ := set $added $name true }}
+        {{- if $field.isPinned }}{{ $_ := set $.state.defaulted (print $.path $name) "default" }}{{ end }}
       {{- end }}
     {{- end }}
     {{- range $key := keys $value }}
@@ -107,9 +108,8 @@
   {{- $new = first $names }}
 {{- end }}
 {{- /* Rancher sends its registry unasked, and that may lack the images of a release that runs without it. */}}
-{{- $running := dig "data" "desired.json" "{}" $root.midships.installed }}
 {{- if deepEqual $new $current }}
-{{- else if and (hasPrefix "cattle." $target.key) (eq (fromJson $running | dig "values" "imageRegistry" "none") "") }}
+{{- else if and (hasPrefix "cattle." $target.key) (eq (dig "imageRegistry" "none" $root.midships.applied) "") }}
   {{- $_ := set $root.midships "warnings" (append $root.midships.warnings
         (printf "global.%s is ignored because this release was installed without it. To apply it, set imageRegistry." $target.key)) }}
 {{- else if and $isValid (not $root.midships.legacyDefaults) }}

@@ -95,7 +95,10 @@ while rm -f "$run/running"; [ -z "$terminating" ]; do
   replace_missing_ca
   memory_lines >"$run/conf.d/memory.conf"
   [ -s "$run/conf.d/memory.conf" ] || rm -f "$run/conf.d/memory.conf"
-  docker-entrypoint.sh rabbitmq-server &
+  # An older agent does not write this file.
+  base=
+  [ ! -e "$run/base.config" ] || base="-config $run/base.config "
+  ERL_AFLAGS="$base${ERL_AFLAGS:-}" docker-entrypoint.sh rabbitmq-server &
   server=$!
   while [ -e "$run/start" ] && [ -z "$terminating" ]; do
     kill -0 "$server" 2>/dev/null || { wait "$server"; exit; }

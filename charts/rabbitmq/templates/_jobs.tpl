@@ -3,7 +3,9 @@
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
-  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets "legacyDefaults" .midships.legacyDefaults) $.rendering }}
+  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets
+        "legacyDefaults" .midships.legacyDefaults "defaulted" (keys .midships.defaulted | sortAlpha)) $.rendering }}
+  {{- with include "rabbitmq@0.8.0.exactTag" . }}{{ $_ := set $input "exactTag" . }}{{ end }}
   rendering.json: {{ toJson $input | quote }}
   desired.json: {{ dict "format" 1 "chart" "rabbitmq" "chartVersion" "0.8.0" "release" .Release.Name
       "namespace" .Release.Namespace "fullName" $.name "templates" $.digests "values" .midships.hookValues | toJson | quote }}

@@ -37,6 +37,21 @@ app.kubernetes.io/name: rabbitmq
 {{- end }}{{ .image.repository }}:{{ .image.tag }}
 {{- end }}
 
+{{/* The tag of a patch release, if the chart chooses one. */}}
+{{- define "rabbitmq@0.8.0.exactTag" -}}
+{{- with .Values.server.image }}
+{{- if and .exactTag (not .repository) (not .tag) }}{{ dig (toString $.Values.version) "exactTag" "" $.midships.versions }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{/* The image of the server: the official one unless something is set. */}}
+{{- define "rabbitmq@0.8.0.serverImage" -}}
+{{- $official := get .midships.versions (toString .Values.version) | default (dict) }}
+{{- $image := .Values.server.image }}
+{{- $tag := coalesce $image.tag (include "rabbitmq@0.8.0.exactTag" .) $official.tag }}
+{{- include "rabbitmq@0.8.0.image" (dict "root" . "image" (dict "repository" (default $official.repository $image.repository) "tag" $tag)) }}
+{{- end }}
+
 {{/* CPU and memory of a container. Empty amounts are left out. */}}
 {{- define "rabbitmq@0.8.0.resources" -}}
 requests:
@@ -72,11 +87,6 @@ limits:
 {{/* An amount of CPU in thousandths of a core. */}}
 {{- define "rabbitmq@0.8.0.thousandths" -}}
 {{- mulf (include "rabbitmq@0.8.0.quantity" .) 1000 | ceil | int64 }}
-{{- end }}
-
-{{- define "rabbitmq@0.8.0.serverImage" -}}
-{{- $image := .Values.server.image }}
-{{- include "rabbitmq@0.8.0.image" (dict "root" . "image" (dict "repository" (default "library/rabbitmq" $image.repository) "tag" (default .Values.version $image.tag))) }}
 {{- end }}
 
 {{- define "rabbitmq@0.8.0.serverSelector" -}}

@@ -100,7 +100,11 @@ spec:
 
 {{/* The constraints that spread a component over zones, and the user's $.constraints for the pods with $.peers. */}}
 {{- define "rabbitmq@0.8.0.topologySpread" }}
-      {{- if or ($.Values.zones).enabled $.constraints }}
+      {{- $isApart := $.isApart }}
+      {{- range $.constraints }}
+      {{- $isApart = and $isApart (not (and (eq .topologyKey "kubernetes.io/hostname") (eq .whenUnsatisfiable "DoNotSchedule"))) }}
+      {{- end }}
+      {{- if or $isApart ($.Values.zones).enabled $.constraints }}
       topologySpreadConstraints:
         {{- if and ($.Values.zones).enabled (not $.isStateless) }}
         - topologyKey: topology.kubernetes.io/zone
@@ -122,6 +126,18 @@ spec:
             matchLabels:
               midships/cluster: {{ include "rabbitmq@0.8.0.fullName" $ }}
               {{- range list $.spreadLabel }}
+              {{ . }}
+              {{- end }}
+        {{- end }}
+        {{- if $isApart }}
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "rabbitmq@0.8.0.fullName" $ }}
+              {{- range concat $.peers (list $.copiesLabel) | compact | uniq }}
               {{ . }}
               {{- end }}
         {{- end }}

@@ -110,21 +110,21 @@ tuning.configuration.{{ $key }}|{{ $key }}
               "channel_max channel_max_per_node channel_tx_message_max classic_queue cluster_exchange_limit cluster_formation "
               "cluster_keepalive_interval cluster_name cluster_partition_handling cluster_queue_limit cluster_tags collect_statistics "
               "collect_statistics_interval connection_max consumer_disconnected_timeout consumer_max_per_channel consumer_timeout "
-              "credential_validator credentials_obfuscation default_limits default_pass default_permissions default_policies "
-              "default_queue_type default_user default_user_tags default_users default_vhost default_worker_pool_size definitions "
-              "delegate_count deprecated_features disk_free_limit distribution erlang event_exchange exchange_types federation "
-              "frame_max handshake_timeout heartbeat hipe_compile http_dispatch initial_frame_max link_max_per_session listeners "
-              "load_definitions log loopback_users management management_agent max_channels_per_connection max_connections "
-              "max_message_size memory_monitor_interval message_interceptors message_store_shutdown_timeout metadata_store "
-              "mirroring_sync_batch_size mirroring_sync_max_throughput mnesia_table_loading_retry_limit "
-              "mnesia_table_loading_retry_timeout motd_file mqtt net_ticktime node_tags num_acceptors password_hashing_module "
-              "prevent_startup_if_node_was_reset product prometheus proxy_protocol queue_index_embed_msgs_below queue_leader_locator "
-              "queue_master_locator queue_types quorum_queue raft ranch_connection_max reverse_dns_lookups runtime_parameters "
-              "session_max_per_connection shovel socket_writer ssl_allow_poodle_attack ssl_cert_login_from ssl_cert_login_san_index "
-              "ssl_cert_login_san_type ssl_handshake_timeout ssl_options stomp stream sysmon_handler tcp_listen_options "
-              "total_memory_available_override_value tracing trust_store vhost_max vhost_restart_strategy "
-              "vm_memory_calculation_strategy vm_memory_high_watermark vm_memory_high_watermark_paging_ratio web_mqtt web_stomp")
-            | replace " " "|") ")([.]|$)") $key)) }}
+              "consumer_timeout_response credential_validator credentials_obfuscation default_limits default_pass default_permissions "
+              "default_policies default_queue_type default_user default_user_tags default_users default_vhost "
+              "default_worker_pool_size definitions delegate_count deprecated_features disk_free_limit distribution erlang "
+              "event_exchange exchange_types federation frame_max handshake_timeout heartbeat hipe_compile http_dispatch "
+              "initial_frame_max link_max_per_session listeners load_definitions log loopback_users management management_agent "
+              "max_channels_per_connection max_connections max_message_size memory_monitor_interval message_interceptors "
+              "message_store_shutdown_timeout metadata_store mirroring_sync_batch_size mirroring_sync_max_throughput "
+              "mnesia_table_loading_retry_limit mnesia_table_loading_retry_timeout motd_file mqtt net_ticktime node_tags "
+              "num_acceptors password_hashing_module policies prevent_startup_if_node_was_reset product prometheus proxy_protocol "
+              "queue_index_embed_msgs_below queue_leader_locator queue_master_locator queue_types quorum_queue raft "
+              "ranch_connection_max reverse_dns_lookups runtime_parameters session_max_per_connection shovel socket_writer "
+              "sole_connection ssl_allow_poodle_attack ssl_cert_login_from ssl_cert_login_san_index ssl_cert_login_san_type "
+              "ssl_handshake_timeout ssl_options stomp stream sysmon_handler tcp_listen_options total_memory_available_override_value "
+              "tracing trust_store vhost_max vhost_restart_strategy vm_memory_calculation_strategy vm_memory_high_watermark "
+              "vm_memory_high_watermark_paging_ratio web_mqtt web_stomp") | replace " " "|") ")([.]|$)") $key)) }}
 tuning.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
@@ -414,21 +414,22 @@ tuning.configuration.{{ $key }}|{{ $key }}
                 "channel_max channel_max_per_node channel_tx_message_max classic_queue cluster_exchange_limit cluster_formation "
                 "cluster_keepalive_interval cluster_name cluster_partition_handling cluster_queue_limit cluster_tags collect_statistics "
                 "collect_statistics_interval connection_max consumer_disconnected_timeout consumer_max_per_channel consumer_timeout "
-                "credential_validator credentials_obfuscation default_limits default_pass default_permissions default_policies "
-                "default_queue_type default_user default_user_tags default_users default_vhost default_worker_pool_size definitions "
-                "delegate_count deprecated_features disk_free_limit distribution erlang event_exchange exchange_types federation "
-                "frame_max handshake_timeout heartbeat hipe_compile http_dispatch initial_frame_max link_max_per_session listeners "
-                "load_definitions log loopback_users management management_agent max_channels_per_connection max_connections "
-                "max_message_size memory_monitor_interval message_interceptors message_store_shutdown_timeout metadata_store "
-                "mirroring_sync_batch_size mirroring_sync_max_throughput mnesia_table_loading_retry_limit "
-                "mnesia_table_loading_retry_timeout motd_file mqtt net_ticktime node_tags num_acceptors password_hashing_module "
-                "prevent_startup_if_node_was_reset product prometheus proxy_protocol queue_index_embed_msgs_below queue_leader_locator "
-                "queue_master_locator queue_types quorum_queue raft ranch_connection_max reverse_dns_lookups runtime_parameters "
-                "session_max_per_connection shovel socket_writer ssl_allow_poodle_attack ssl_cert_login_from ssl_cert_login_san_index "
-                "ssl_cert_login_san_type ssl_handshake_timeout ssl_options stomp stream sysmon_handler tcp_listen_options "
-                "total_memory_available_override_value tracing trust_store vhost_max vhost_restart_strategy "
-                "vm_memory_calculation_strategy vm_memory_high_watermark vm_memory_high_watermark_paging_ratio web_mqtt web_stomp")
-              | replace " " "|") ")([.]|$)") (default "" $item.key | toString)))) }}
+                "consumer_timeout_response credential_validator credentials_obfuscation default_limits default_pass default_permissions "
+                "default_policies default_queue_type default_user default_user_tags default_users default_vhost "
+                "default_worker_pool_size definitions delegate_count deprecated_features disk_free_limit distribution erlang "
+                "event_exchange exchange_types federation frame_max handshake_timeout heartbeat hipe_compile http_dispatch "
+                "initial_frame_max link_max_per_session listeners load_definitions log loopback_users management management_agent "
+                "max_channels_per_connection max_connections max_message_size memory_monitor_interval message_interceptors "
+                "message_store_shutdown_timeout metadata_store mirroring_sync_batch_size mirroring_sync_max_throughput "
+                "mnesia_table_loading_retry_limit mnesia_table_loading_retry_timeout motd_file mqtt net_ticktime node_tags "
+                "num_acceptors password_hashing_module policies prevent_startup_if_node_was_reset product prometheus proxy_protocol "
+                "queue_index_embed_msgs_below queue_leader_locator queue_master_locator queue_types quorum_queue raft "
+                "ranch_connection_max reverse_dns_lookups runtime_parameters session_max_per_connection shovel socket_writer "
+                "sole_connection ssl_allow_poodle_attack ssl_cert_login_from ssl_cert_login_san_index ssl_cert_login_san_type "
+                "ssl_handshake_timeout ssl_options stomp stream sysmon_handler tcp_listen_options total_memory_available_override_value "
+                "tracing trust_store vhost_max vhost_restart_strategy vm_memory_calculation_strategy vm_memory_high_watermark "
+                "vm_memory_high_watermark_paging_ratio web_mqtt web_stomp") | replace " " "|") ")([.]|$)")
+          (default "" $item.key | toString)))) }}
 tuning.secretConfiguration[{{ $index }}].key|{{ default "" $item.key | toString }}
 {{- end }}
 {{- $_ := set $seen $identity 1 }}
@@ -671,6 +672,12 @@ stopped|{{ $.Values.stopped }}
 {{- end }}
 {{- end }}
 
+{{- define "rabbitmq@0.8.0.rule.ingress-has-tls" -}}
+{{- if and $.Values.ingress.enabled (not $.Values.ingress.tlsSecretName) (not $.Values.ingress.allowPlaintext) }}
+ingress.tlsSecretName|no value
+{{- end }}
+{{- end }}
+
 {{/* Runs the rules of a list from rules.json, and prints their violations as a JSON list of paths and messages. */}}
 {{- define "rabbitmq@0.8.0.violations" -}}
 {{- $context := omit .root "field" }}
@@ -709,6 +716,102 @@ stopped|{{ $.Values.stopped }}
 {{- range $path, $values := last . }}
 {{- if not (has (include "rabbitmq@0.8.0.valueAt" (list (first $) $path) | trimAll `"`) $values) }}{{ $path }}{{ end }}
 {{- end }}
+{{- end }}
+
+{{/* A default never changes what a release already has. rules.json lists the fields, and `prepare` those that it has filled in. */}}
+
+{{/* A field's value in the applied revision, as JSON. Takes a list of the root and the path. */}}
+{{- define "rabbitmq@0.8.0.appliedValue" -}}
+{{- $root := first . }}
+{{- $path := last . }}
+{{- $value := $root.midships.applied }}
+{{- range splitList "." $path }}{{ $value = ternary $value (dict) (kindIs "map" $value) }}{{ $value = index $value . }}{{ end }}
+{{- /* Up to 0.7, newer fields are in manifest.json if they differ from their defaults. */}}
+{{- $changed := dig "data" "manifest.json" "{}" $root.midships.installed | fromJson | dig "values" (dict) }}
+{{- if not (kindIs "invalid" $value) }}{{ toJson $value }}
+{{- else if hasKey $changed $path }}{{ get $changed $path | toJson }}
+{{- else }}{{ dig $path "before" (include "rabbitmq@0.8.0.valueAt" .) $root.midships.rules.pins }}
+{{- end }}
+{{- end }}
+
+{{/* Without `lookup`, the pre-upgrade Job and the pods make this check. */}}
+{{- define "rabbitmq@0.8.0.refuseNewDefaults" -}}
+{{- $kept := dict }}
+{{- $steps := list }}
+{{- $locked := list }}
+{{- range $path, $source := ternary .midships.defaulted (dict) (not (empty .midships.applied)) }}
+  {{- $pin := get $.midships.rules.pins $path }}
+  {{- $old := include "rabbitmq@0.8.0.appliedValue" (list $ $path) }}
+  {{- $new := include "rabbitmq@0.8.0.valueAt" (list $ $path) }}
+  {{- $changes := ne $old $new }}
+  {{- range $other, $values := $pin.when }}
+    {{- $changes = and $changes (has (include "rabbitmq@0.8.0.appliedValue" (list $ $other) | trimAll `"`) $values) }}
+  {{- end }}
+  {{- if $changes }}
+    {{- $group := $kept }}
+    {{- range splitList "." $path | initial }}{{ $group = get (merge $group (dict . (dict))) . }}{{ end }}
+    {{- $_ := set $group (splitList "." $path | last) (mustFromJson $old) }}
+    {{- $steps = append $steps (printf "- %s=%s: %s" $path $new $pin.adoption) }}
+    {{- if eq $source "locked" }}{{ $locked = append $locked $path }}{{ end }}
+  {{- end }}
+{{- end }}
+{{- $choices := printf "%s\n%s\n%s" (toYaml $kept | indent 2) "To adopt a default, state its value instead:" (join "\n" $steps) }}
+{{- if $locked }}
+{{- fail (printf (print
+        "This offering locks %s without stating a value, and the default differs from what the release has. Nothing was "
+        "changed.\nTo keep the release as it is, the offering's author adds these values under `locked` or `presets`:\n%s")
+      (join ", " $locked) $choices) }}
+{{- else if $steps }}
+{{- fail (printf "%s\n%s\n%s" "defaults-changed: a default of this chart differs from what the release has. Nothing was changed."
+      "To keep the release as it is, add these values (`midships upgrade` adds them for you):" $choices) }}
+{{- end }}
+{{- end }}
+
+{{/* The ConfigMap keys from which pins.sh compares the defaults with a volume. */}}
+{{- define "rabbitmq@0.8.0.pinFiles" -}}
+{{- $all := list }}
+{{- $defaulted := list }}
+{{- range $path, $pin := .midships.rules.pins }}
+{{- if $pin.isCheckedInPod }}
+  {{- $value := include "rabbitmq@0.8.0.valueAt" (list $ $path) }}
+  {{- $all = append $all (printf "%s=%s\n" $path $value) }}
+  {{- if hasKey $.midships.defaulted $path }}{{ $defaulted = append $defaulted (printf "%s=%s\n" $path $pin.before) }}{{ end }}
+{{- end }}
+{{- end -}}
+pins: {{ join "" $all | quote }}
+defaulted: {{ join "" $defaulted | quote }}
+compared: {{ ternary "" "true" (empty .midships.applied) | quote }}
+{{- end }}
+
+{{/* The violated advisories, as a JSON object of messages by path. Reads only the values. */}}
+{{- define "rabbitmq@0.8.0.advisories" -}}
+{{- $found := dict }}
+{{- range include "rabbitmq@0.8.0.violations" (dict "root" . "rules" .midships.rules.advisories) | fromJsonArray }}
+{{- $_ := set $found (first .) (last .) }}
+{{- end }}
+{{- toJson $found }}
+{{- end }}
+
+{{/*
+The violations that this install or upgrade introduces. `helm template` and Argo CD report every render as an install and cannot
+look anything up, so the pre-upgrade Job refuses them there. With a cluster, a list lookup is never empty, even if it has no items.
+*/}}
+{{- define "rabbitmq@0.8.0.newViolations" -}}
+{{- $found := include "rabbitmq@0.8.0.advisories" . | fromJson }}
+{{- $new := dict }}
+{{- if $found }}
+{{- $stored := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-after" (include "rabbitmq@0.8.0.fullName" .)) }}
+{{- $old := get (dig "data" "desired.json" "{}" $stored | fromJson) "values" }}
+{{- if $old }}
+{{- $new = $found }}
+{{- range $path, $_ := include "rabbitmq@0.8.0.advisories" (dict "Values" $old "midships" .midships) | fromJson }}
+{{- $new = omit $new $path }}
+{{- end }}
+{{- else if and .Release.IsInstall (lookup "v1" "ConfigMap" .Release.Namespace "") }}
+{{- $new = $found }}
+{{- end }}
+{{- end }}
+{{- toJson $new }}
 {{- end }}
 
 {{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
@@ -764,6 +867,9 @@ stopped|{{ $.Values.stopped }}
   {{- if $matters }}
     {{- $findings = append $findings (last $violation) }}
   {{- end }}
+{{- end }}
+{{- if not $findings }}
+{{- $findings = include "rabbitmq@0.8.0.newViolations" . | fromJson | values }}
 {{- end }}
 {{- if $findings }}
 {{- fail (printf "invalid values:\n%s" (join "\n" (sortAlpha $findings))) }}

@@ -103,7 +103,9 @@ rules:
 
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
-  {{- $rendering := dict "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") true | empty | not) }}
+  {{- $isNewChart := false }}
+  {{- with dig "data" "desired.json" "" $.midships.installed }}{{ $isNewChart = ne (fromJson .).chartVersion "0.8.0" }}{{ end }}
+  {{- $rendering := dict "keepsPods" (or $isOffline $isNewChart (eq $.Values.persistence.storage.mode "EmptyDir") true | empty | not) }}
   {{- if $rendering.keepsPods }}
   # To label pods as up to date when only the chart has changed, or after a resize.
   - apiGroups: [apps]
@@ -133,6 +135,7 @@ rules:
     verbs: [get, create, patch, delete]
   {{- end }}
   {{- if not (and $.Values.backup.enabled $.Values.backup.beforeUpgrade) }}{{ $disabled = append $disabled (print $name "-pre-backup") }}{{ end }}
+  {{- if not $.Values.backup.enabled }}{{ $disabled = append $disabled (print $name "-test-storage") }}{{ end }}
   {{- if not $.Values.restore.enabled }}{{ $disabled = append $disabled (print $name "-restore") }}{{ end }}
   {{- if not $.Values.migration.enabled }}{{ $disabled = append $disabled (print $name "-migrate") }}{{ end }}
   {{- with $disabled }}

@@ -18,6 +18,7 @@
     spec:
       {{- include "rabbitmq@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.server.pod) $) }}
       {{- include "rabbitmq@0.8.0.topologySpread" (merge (dict "constraints" $.Values.server.pod.topologySpread
+              "isApart" (and $.Values.spreadOverNodes (eq $.Values.server.pod.antiAffinity "Soft") (not $.Values.server.pod.affinity))
               "peers" (list "midships/component: server") "spreadLabel" "midships/component: server") $) }}
       {{- $security := dict "root" $ "overrides" $.Values.server.pod "user" 999 "group" 999 "hasVolumes" true }}
       {{- include "rabbitmq@0.8.0.resolveSecurity" $security }}

@@ -50,9 +50,12 @@ spec:
   {{- with $.Values.outside.loadBalancerClass }}
   loadBalancerClass: {{ . | quote }}
   {{- end }}
-  {{- with .Values.outside.sourceRanges }}
+  {{- with $.Values.outside.sourceRanges }}
   loadBalancerSourceRanges:
     {{- toYaml . | nindent 4 }}
+  {{- if $.Values.outside.omitNodePorts }}
+  allocateLoadBalancerNodePorts: false
+  {{- end }}
   {{- end }}
   {{- end }}
   selector:

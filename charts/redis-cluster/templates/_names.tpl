@@ -37,6 +37,21 @@ app.kubernetes.io/name: redis-cluster
 {{- end }}{{ .image.repository }}:{{ .image.tag }}
 {{- end }}
 
+{{/* The tag of a patch release, if the chart chooses one. */}}
+{{- define "redis-cluster@0.8.0.exactTag" -}}
+{{- with .Values.server.image }}
+{{- if and .exactTag (not .repository) (not .tag) }}{{ dig (toString $.Values.version) "exactTag" "" $.midships.versions }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{/* The image of the server: the official one unless something is set. */}}
+{{- define "redis-cluster@0.8.0.serverImage" -}}
+{{- $official := get .midships.versions (toString .Values.version) | default (dict) }}
+{{- $image := .Values.server.image }}
+{{- $tag := coalesce $image.tag (include "redis-cluster@0.8.0.exactTag" .) $official.tag }}
+{{- include "redis-cluster@0.8.0.image" (dict "root" . "image" (dict "repository" (default $official.repository $image.repository) "tag" $tag)) }}
+{{- end }}
+
 {{/* CPU and memory of a container. Empty amounts are left out. */}}
 {{- define "redis-cluster@0.8.0.resources" -}}
 requests:
@@ -115,13 +130,6 @@ rename-command {{ . }} ""
 {{/* Primary or Standby; empty without another site. */}}
 {{- define "redis-cluster@0.8.0.siteRole" -}}
 {{- (.Values.replication).role | default "None" | replace "None" "" }}
-{{- end }}
-
-{{/* The image of the server: the official one unless something is set. */}}
-{{- define "redis-cluster@0.8.0.serverImage" -}}
-{{- $implied := include "redis-cluster@0.8.0.implied" . | fromYaml }}
-{{- $image := .Values.server.image }}
-{{- include "redis-cluster@0.8.0.image" (dict "root" . "image" (dict "repository" (default $implied.repository $image.repository) "tag" (default $implied.tag $image.tag))) }}
 {{- end }}
 
 {{/* Memory for data in MB. */}}

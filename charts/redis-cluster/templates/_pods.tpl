@@ -67,6 +67,10 @@ spec:
     # Whoever reaches it may name keys that it looks at.
     - name: REDIS_EXPORTER_DISABLE_EXPORTING_KEY_VALUES
       value: "true"
+    {{- if not (regexMatch `^v1\.([0-7]?[0-9]|8[0-2])\.` .Values.metrics.image.tag) }}
+    - name: REDIS_EXPORTER_DISABLE_SCRAPE_ENDPOINT
+      value: "true"
+    {{- end }}
     {{- if $.exporterSignsIn }}
     - name: REDIS_PASSWORD_FILE
       value: /run/redis/exporter.json
@@ -201,7 +205,11 @@ spec:
 
 {{/* The constraints that spread a component over zones, and the user's $.constraints for the pods with $.peers. */}}
 {{- define "redis-cluster@0.8.0.topologySpread" }}
-      {{- if or ($.Values.zones).enabled $.constraints }}
+      {{- $isApart := $.isApart }}
+      {{- range $.constraints }}
+      {{- $isApart = and $isApart (not (and (eq .topologyKey "kubernetes.io/hostname") (eq .whenUnsatisfiable "DoNotSchedule"))) }}
+      {{- end }}
+      {{- if or $isApart ($.Values.zones).enabled $.constraints }}
       topologySpreadConstraints:
         {{- if and ($.Values.zones).enabled (not $.isStateless) }}
         - topologyKey: topology.kubernetes.io/zone
@@ -223,6 +231,18 @@ spec:
             matchLabels:
               midships/cluster: {{ include "redis-cluster@0.8.0.fullName" $ }}
               {{- range list $.spreadLabel }}
+              {{ . }}
+              {{- end }}
+        {{- end }}
+        {{- if $isApart }}
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "redis-cluster@0.8.0.fullName" $ }}
+              {{- range concat $.peers (list $.copiesLabel) | compact | uniq }}
               {{ . }}
               {{- end }}
         {{- end }}

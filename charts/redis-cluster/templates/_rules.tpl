@@ -490,6 +490,12 @@ server.image.tag|{{ $image.tag }} with version {{ .Values.version }}
 {{- end }}
 {{- end }}
 
+{{- define "redis-cluster@0.8.0.rule.exposed-bus-has-tls" -}}
+{{- if and $.Values.outside.nodePorts (not $.Values.tls.secretName) (not $.Values.outside.allowPlaintextBus) }}
+outside.nodePorts|true without tls.secretName
+{{- end }}
+{{- end }}
+
 {{/* Runs the rules of a list from rules.json, and prints their violations as a JSON list of paths and messages. */}}
 {{- define "redis-cluster@0.8.0.violations" -}}
 {{- $context := omit .root "field" }}
@@ -528,6 +534,76 @@ server.image.tag|{{ $image.tag }} with version {{ .Values.version }}
 {{- range $path, $values := last . }}
 {{- if not (has (include "redis-cluster@0.8.0.valueAt" (list (first $) $path) | trimAll `"`) $values) }}{{ $path }}{{ end }}
 {{- end }}
+{{- end }}
+
+{{/* A default never changes what a release already has. rules.json lists the fields, and `prepare` those that it has filled in. */}}
+
+{{/* A field's value in the applied revision, as JSON. Takes a list of the root and the path. */}}
+{{- define "redis-cluster@0.8.0.appliedValue" -}}
+{{- $root := first . }}
+{{- $path := last . }}
+{{- $value := $root.midships.applied }}
+{{- range splitList "." $path }}{{ $value = ternary $value (dict) (kindIs "map" $value) }}{{ $value = index $value . }}{{ end }}
+{{- /* Up to 0.7, newer fields are in manifest.json if they differ from their defaults. */}}
+{{- $changed := dig "data" "manifest.json" "{}" $root.midships.installed | fromJson | dig "values" (dict) }}
+{{- if not (kindIs "invalid" $value) }}{{ toJson $value }}
+{{- else if hasKey $changed $path }}{{ get $changed $path | toJson }}
+{{- else }}{{ dig $path "before" (include "redis-cluster@0.8.0.valueAt" .) $root.midships.rules.pins }}
+{{- end }}
+{{- end }}
+
+{{/* Without `lookup`, the pre-upgrade Job and the pods make this check. */}}
+{{- define "redis-cluster@0.8.0.refuseNewDefaults" -}}
+{{- $kept := dict }}
+{{- $steps := list }}
+{{- $locked := list }}
+{{- range $path, $source := ternary .midships.defaulted (dict) (not (empty .midships.applied)) }}
+  {{- $pin := get $.midships.rules.pins $path }}
+  {{- $old := include "redis-cluster@0.8.0.appliedValue" (list $ $path) }}
+  {{- $new := include "redis-cluster@0.8.0.valueAt" (list $ $path) }}
+  {{- $changes := ne $old $new }}
+  {{- range $other, $values := $pin.when }}
+    {{- $changes = and $changes (has (include "redis-cluster@0.8.0.appliedValue" (list $ $other) | trimAll `"`) $values) }}
+  {{- end }}
+  {{- if $changes }}
+    {{- $group := $kept }}
+    {{- range splitList "." $path | initial }}{{ $group = get (merge $group (dict . (dict))) . }}{{ end }}
+    {{- $_ := set $group (splitList "." $path | last) (mustFromJson $old) }}
+    {{- $steps = append $steps (printf "- %s=%s: %s" $path $new $pin.adoption) }}
+    {{- if eq $source "locked" }}{{ $locked = append $locked $path }}{{ end }}
+  {{- end }}
+{{- end }}
+{{- $choices := printf "%s\n%s\n%s" (toYaml $kept | indent 2) "To adopt a default, state its value instead:" (join "\n" $steps) }}
+{{- if $locked }}
+{{- fail (printf (print
+        "This offering locks %s without stating a value, and the default differs from what the release has. Nothing was "
+        "changed.\nTo keep the release as it is, the offering's author adds these values under `locked` or `presets`:\n%s")
+      (join ", " $locked) $choices) }}
+{{- else if $steps }}
+{{- fail (printf "%s\n%s\n%s" "defaults-changed: a default of this chart differs from what the release has. Nothing was changed."
+      "To keep the release as it is, add these values (`midships upgrade` adds them for you):" $choices) }}
+{{- end }}
+{{- if and (not .midships.applied) (hasKey .midships.defaulted "version") (eq .Values.replication.role "Standby") }}
+{{- fail (print
+      "invalid values:\nversion: found no value; allowed: the version of the primary, when replication.role is Standby; set "
+      "it, because the default can differ from what the primary runs") }}
+{{- end }}
+{{- end }}
+
+{{/* The ConfigMap keys from which pins.sh compares the defaults with a volume. */}}
+{{- define "redis-cluster@0.8.0.pinFiles" -}}
+{{- $all := list }}
+{{- $defaulted := list }}
+{{- range $path, $pin := .midships.rules.pins }}
+{{- if $pin.isCheckedInPod }}
+  {{- $value := include "redis-cluster@0.8.0.valueAt" (list $ $path) }}
+  {{- $all = append $all (printf "%s=%s\n" $path $value) }}
+  {{- if hasKey $.midships.defaulted $path }}{{ $defaulted = append $defaulted (printf "%s=%s\n" $path $pin.before) }}{{ end }}
+{{- end }}
+{{- end -}}
+pins: {{ join "" $all | quote }}
+defaulted: {{ join "" $defaulted | quote }}
+compared: {{ ternary "" "true" (empty .midships.applied) | quote }}
 {{- end }}
 
 {{/* The violated advisories, as a JSON object of messages by path. Reads only the values. */}}

@@ -173,6 +173,24 @@ spec:
         midships/component: hook
     spec:
       {{- include "redis-cluster@0.8.0.storeJob" $create | nindent 6 }}
+{{- $applied := dig "backup" (dict) .midships.applied }}
+{{- $isUntested := or (not $applied.enabled) (ne (toJson $applied.destination) (toJson .midships.hookValues.backup.destination)) }}
+{{- /* Helm keeps a failed hook Job, which shows that the last test has failed or has not run. */}}
+{{- range list "after" "restore" "test-storage" }}
+{{- $isUntested = or $isUntested (lookup "batch/v1" "Job" $.Release.Namespace (print $name "-" .)) }}
+{{- end }}
+{{- /* Without `lookup`, every sync would depend on mounting the PVC. */}}
+{{- if and $isUntested (not $.Values.stopped) (or .midships.isLive (ne $backup.destination.type "PVC")) }}
+{{- $test := merge (dict "flags" (list "--test-storage") "minutes" 4) (omit $create "identity" "root") }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "redis-cluster@0.8.0.hookMetadata" (merge (dict "events" "post-install,post-upgrade"
+          "hookName" (print $name "-test-storage") "isJob" true "isTemporary" true "weight" 7) $) | nindent 2 }}
+spec:
+  {{- include "redis-cluster@0.8.0.storeJob" (set $test "root" $) | nindent 2 }}
+{{- end }}
 {{- if $backup.beforeUpgrade }}
 {{- $before := dict "root" $ "command" "create" "flags" (list "--before-upgrade") "account" (print $name "-before")
     "desired" (print $name "-before") "location" $backup.destination "minutes" $backup.timeoutMinutes }}

@@ -32,6 +32,9 @@ spec:
   {{- with $.Values.outside.sourceRanges }}
   loadBalancerSourceRanges:
     {{- toYaml . | nindent 4 }}
+  {{- if $.Values.outside.omitNodePorts }}
+  allocateLoadBalancerNodePorts: false
+  {{- end }}
   {{- end }}
   {{- end }}
   # Also before it is ready, and while it stops: it looks for the others then, and sends clients on.

@@ -49,6 +49,7 @@
         {{- end }}
       {{- include "redis-cluster@0.8.0.topologySpread" (merge (dict "constraints" $.Values.shards.topologySpread
               "copiesLabel" (print "midships/shard: " ($.shard | quote))
+              "isApart" (and $.Values.spreadOverNodes (eq $.Values.shards.antiAffinity "Soft") (not $.Values.server.pod.affinity))
               "peers" (list "midships/component: server" (print "midships/shard: " ($.shard | quote)))
               "spreadLabel" "midships/component: server") $) }}
       {{- $strict := $.Values.shards.antiAffinity }}

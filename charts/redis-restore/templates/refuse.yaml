@@ -1,5 +1,5 @@
 {{- include "redis-restore@0.8.0.prepare" . -}}
 {{/* Refuses values before anything is installed; makes no object. */}}
-{{- include "redis-restore@0.8.0.refuse" . }}
 {{- include "redis-restore@0.8.0.refuseRename" . }}
+{{- include "redis-restore@0.8.0.refuse" . }}
 {{- with .midships.refusal }}{{ fail . }}{{ end }}

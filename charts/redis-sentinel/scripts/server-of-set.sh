@@ -55,6 +55,23 @@ why_unready() {
   esac
 }
 
+# An empty volume shows no version. If a newer server joined and were promoted, the others could not sync from it.
+peer_version_fault() {
+  [ "${known:-0}" = 0 ] && [ ! -s /scripts/compared ] && grep -q '^version=' /scripts/defaulted || return 0
+  series="$("$server" --version | sed -n 's/.* v=\([0-9]*\.[0-9]*\)\..*/\1/p')"
+  (umask 077 && mkdir -p "$looked")
+  echo 'info server' >"$looked/question"
+  # shellcheck disable=SC2046
+  ask_each "$server_port" $(servers)
+  for peer in $(servers); do
+    running="$(told "$peer" redis_version)"
+    if [ -n "$running" ] && [ "${running%.*}" != "$series" ]; then
+      echo "[default-changed] not starting: $peer runs $running, but the default of this chart is $series. Set version, and delete this pod."
+      return
+    fi
+  done
+}
+
 # Waits while others may take the place of this server, whom Sentinels still name. It was killed: what it had not yet written to its
 # disk, they have. As long as it does not answer, Sentinels miss it and choose one of them.
 stand_back() {

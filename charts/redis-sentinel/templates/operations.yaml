@@ -73,7 +73,7 @@ metadata:
 spec:
   activeDeadlineSeconds: 60
   {{- $jobs := list }}
-  {{- range splitList " " "before after pre-backup restore make-password preflight server-nodes sentinel-nodes" }}
+  {{- range splitList " " "before after pre-backup restore test-storage make-password preflight server-nodes sentinel-nodes" }}
   {{- $jobs = append $jobs (print $name "-" . | trunc 63 | trimSuffix "-") }}
   {{- end }}
   {{- include "redis-sentinel@0.8.0.hookPod" (merge (dict "account" (print $name "-failure")

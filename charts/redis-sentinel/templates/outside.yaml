@@ -25,6 +25,9 @@ spec:
   {{- with $.Values.outside.sourceRanges }}
   loadBalancerSourceRanges:
     {{- toYaml . | nindent 4 }}
+  {{- if $.Values.outside.omitNodePorts }}
+  allocateLoadBalancerNodePorts: false
+  {{- end }}
   {{- end }}
   {{- end }}
   # Sentinels say who serves, and a master does until it has handed over.
@@ -62,6 +65,9 @@ spec:
   {{- with $.Values.outside.sourceRanges }}
   loadBalancerSourceRanges:
     {{- toYaml . | nindent 4 }}
+  {{- if $.Values.outside.omitNodePorts }}
+  allocateLoadBalancerNodePorts: false
+  {{- end }}
   {{- end }}
   {{- end }}
   # Sentinels say who serves, and a master does until it has handed over.

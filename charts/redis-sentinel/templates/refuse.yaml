@@ -1,5 +1,6 @@
 {{- include "redis-sentinel@0.8.0.prepare" . -}}
 {{/* Refuses values before anything is installed; makes no object. */}}
-{{- include "redis-sentinel@0.8.0.refuse" . }}
 {{- include "redis-sentinel@0.8.0.refuseRename" . }}
+{{- include "redis-sentinel@0.8.0.refuseNewDefaults" . }}
+{{- include "redis-sentinel@0.8.0.refuse" . }}
 {{- with .midships.refusal }}{{ fail . }}{{ end }}

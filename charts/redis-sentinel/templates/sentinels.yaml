@@ -26,6 +26,7 @@
     spec:
       {{- include "redis-sentinel@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.sentinels.pod) $) }}
       {{- include "redis-sentinel@0.8.0.topologySpread" (merge (dict "constraints" $.Values.sentinels.pod.topologySpread
+              "isApart" (and $.Values.spreadOverNodes (eq $.Values.sentinels.pod.antiAffinity "Soft") (not $.Values.sentinels.pod.affinity))
               "peers" (list "midships/component: sentinel") "spreadLabel" "midships/component: sentinel") $) }}
       {{- $security := dict "root" $ "overrides" $.Values.sentinels.pod "user" 999 "group" 999 "hasVolumes" true }}
       {{- include "redis-sentinel@0.8.0.resolveSecurity" $security }}

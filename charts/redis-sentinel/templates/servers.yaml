@@ -47,6 +47,7 @@
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       {{- include "redis-sentinel@0.8.0.topologySpread" (merge (dict "constraints" $.Values.servers.topologySpread
+              "isApart" (and $.Values.spreadOverNodes (eq $.Values.servers.antiAffinity "Soft") (not $.Values.server.pod.affinity))
               "peers" (list "midships/component: server") "spreadLabel" "midships/component: server") $) }}
       {{- $strict := $.Values.servers.antiAffinity }}
       {{- if $.Values.server.pod.affinity }}

@@ -17,6 +17,25 @@ major() {
   "$server" --version | sed -n 's/.* v=\([0-9]*\)\..*/\1/p'
 }
 
+has_data() {
+  [ "$MIDSHIPS_KEEPS" != nothing ] && { [ -s "/data/$snapshot" ] || [ -s "/data/$manifest" ] || [ -s "/data/$single" ]; }
+}
+
+# A pod that has waited for a value of version may have been created with another one.
+image_fault() {
+  stated="$(sed -n 's/^version="\([A-Za-z]*\) \([0-9]*\.[0-9]*\).*/\1 server v=\2./p' /scripts/pins)"
+  case "$("$server" --version)" in
+    "$stated"*) ;;
+    *) echo "[default-changed] not starting: this pod has the image of another version. Run kubectl delete pod $MIDSHIPS_POD_NAME" ;;
+  esac
+}
+
+await_pinned_image() {
+  ! changed_defaults | grep -q '^version=' || : >"$run/awaited-version"
+  await_pins
+  [ ! -e "$run/awaited-version" ] || await_sound_files image_fault
+}
+
 # An older server does not see the directory in which newer ones keep the append-only file.
 refuse_directory_of_newer() {
   if [ -s "$manifest" ] && [ "$(major)" -lt 7 ]; then

@@ -4,6 +4,7 @@ sh /scripts/programs.sh redis || exit 1
 . /scripts/server.sh
 . /scripts/namespace.sh
 . /scripts/volume.sh
+. /scripts/pins.sh
 . /scripts/memory.sh
 . /scripts/aof.sh
 . /scripts/repair.sh
@@ -52,6 +53,7 @@ fi
 
 check_volume /data
 record_usage /data "$run/volume-usage"
+await_pinned_image
 kept="$(kept_passwords)"
 cd /data
 # The decisions below depend on whether the volume has data.

@@ -98,6 +98,10 @@ spec:
     # Whoever reaches it may name keys that it looks at.
     - name: REDIS_EXPORTER_DISABLE_EXPORTING_KEY_VALUES
       value: "true"
+    {{- if not (regexMatch `^v1\.([0-7]?[0-9]|8[0-2])\.` .Values.metrics.image.tag) }}
+    - name: REDIS_EXPORTER_DISABLE_SCRAPE_ENDPOINT
+      value: "true"
+    {{- end }}
     {{- if $.exporterSignsIn }}
     - name: REDIS_PASSWORD_FILE
       value: /run/redis/exporter.json
@@ -232,7 +236,11 @@ spec:
 
 {{/* The constraints that spread a component over zones, and the user's $.constraints for the pods with $.peers. */}}
 {{- define "redis@0.8.0.topologySpread" }}
-      {{- if $.constraints }}
+      {{- $isApart := $.isApart }}
+      {{- range $.constraints }}
+      {{- $isApart = and $isApart (not (and (eq .topologyKey "kubernetes.io/hostname") (eq .whenUnsatisfiable "DoNotSchedule"))) }}
+      {{- end }}
+      {{- if or $isApart $.constraints }}
       topologySpreadConstraints:
         {{- range $.constraints }}
         - topologyKey: {{ .topologyKey | quote }}

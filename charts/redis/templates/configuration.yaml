@@ -90,6 +90,7 @@ metadata:
   {{- include "redis@0.8.0.metadata" (merge (dict "name" (print (include "redis@0.8.0.fullName" $) "-scripts")) $) | nindent 2 }}
 data:
   namespace: {{ .Release.Namespace | quote }}
+  {{- include "redis@0.8.0.pinFiles" . | nindent 2 }}
   programs.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/programs.sh" | trimSuffix "\n") "    ${1}" }}
   aof.sh: |
@@ -104,6 +105,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/modules.sh" | trimSuffix "\n") "    ${1}" }}
   namespace.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/namespace.sh" | trimSuffix "\n") "    ${1}" }}
+  pins.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/pins.sh" | trimSuffix "\n") "    ${1}" }}
   salvage.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/salvage.sh" | trimSuffix "\n") "    ${1}" }}
   standby.sh: |

@@ -131,9 +131,12 @@ spec:
   {{- with $.Values.haproxy.service.loadBalancerClass }}
   loadBalancerClass: {{ . | quote }}
   {{- end }}
-  {{- with .Values.haproxy.service.sourceRanges }}
+  {{- with $.Values.haproxy.service.sourceRanges }}
   loadBalancerSourceRanges:
     {{- toYaml . | nindent 4 }}
+  {{- if $.Values.haproxy.service.omitNodePorts }}
+  allocateLoadBalancerNodePorts: false
+  {{- end }}
   {{- end }}
   {{- end }}
   selector:

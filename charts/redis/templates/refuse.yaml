@@ -1,5 +1,6 @@
 {{- include "redis@0.8.0.prepare" . -}}
 {{/* Refuses values before anything is installed; makes no object. */}}
-{{- include "redis@0.8.0.refuse" . }}
 {{- include "redis@0.8.0.refuseRename" . }}
+{{- include "redis@0.8.0.refuseNewDefaults" . }}
+{{- include "redis@0.8.0.refuse" . }}
 {{- with .midships.refusal }}{{ fail . }}{{ end }}

@@ -3,7 +3,8 @@
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
-  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets "legacyDefaults" .midships.legacyDefaults) $.rendering }}
+  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets
+        "legacyDefaults" .midships.legacyDefaults "defaulted" (keys .midships.defaulted | sortAlpha)) $.rendering }}
   rendering.json: {{ toJson $input | quote }}
   desired.json: {{ dict "format" 1 "chart" "rocketmq-topic-transfer" "chartVersion" "0.8.0" "release" .Release.Name
       "namespace" .Release.Namespace "fullName" $.name "templates" $.digests "values" .midships.hookValues | toJson | quote }}
@@ -53,7 +54,7 @@ containers:
     image: {{ include "rocketmq-topic-transfer@0.8.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
     imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
     args: [{{ $.args }}
-      {{- if and $.phase $.Values.accessControl.secretName }}, --credentials, /etc/midships-credentials{{ end }}
+      {{- if $.phase }}, --credentials, /etc/midships-credentials{{ end }}
       {{- if and $.phase $.Values.tls.secretName }}, --tls, /etc/midships-tls{{ end }}]
     env:
       - name: MIDSHIPS_IDENTITY
@@ -84,11 +85,9 @@ containers:
       - name: desired
         mountPath: /etc/midships
         readOnly: true
-      {{- if $.Values.accessControl.secretName }}
       - name: credentials
         mountPath: /etc/midships-credentials
         readOnly: true
-      {{- end }}
       {{- if $.Values.tls.secretName }}
       - name: certificates
         mountPath: /etc/midships-tls
@@ -98,19 +97,10 @@ volumes:
   - name: desired
     configMap:
       name: {{ include "rocketmq-topic-transfer@0.8.0.fullName" $ }}-{{ $.phase }}
-  {{- with $.Values.accessControl.secretName }}
+  {{- with true }}
   # Optional, so that the hook starts and reports a missing Secret.
   - name: credentials
-    secret:
-      secretName: {{ . | quote }}
-      {{- if not $.awaitsPassword }}
-      optional: true
-      items:
-        - key: accessKey
-          path: accessKey
-        - key: secretKey
-          path: secretKey
-      {{- end }}
+    {{- include "rocketmq-topic-transfer@0.8.0.hookCredentials" $ | nindent 4 }}
   {{- end }}
   {{- with $.Values.tls.secretName }}
   - name: certificates

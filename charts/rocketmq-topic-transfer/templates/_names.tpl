@@ -89,3 +89,29 @@ limits:
 {{- define "rocketmq-topic-transfer@0.8.0.topics" -}}
 {{ prepend .Values.topics .Values.topic | compact | uniq | join ", " }}
 {{- end }}
+
+{{/* The volume with the keys of both sides. Each is optional, because a release may have no ACL. */}}
+{{- define "rocketmq-topic-transfer@0.8.0.hookCredentials" -}}
+projected:
+  sources:
+    {{- range $side, $secret := dict "source" .Values.accessControl.secretName "target" .Values.accessControl.targetSecretName }}
+    {{- $endpoint := get $.Values $side }}
+    {{- if and (not $secret) $endpoint.release (eq (default $.Release.Namespace $endpoint.namespace) $.Release.Namespace) }}
+    {{- $secret = print (include "rocketmq-topic-transfer@0.8.0.fullNameOf" $endpoint.release) "-keys" }}
+    {{- end }}
+    {{- with $secret }}
+    - secret:
+        name: {{ quote . }}
+        optional: true
+        items:
+          {{- range list "accessKey" "secretKey" }}
+          - {key: {{ . }}, path: {{ ternary "target/" "" (eq $side "target") }}{{ . }}}
+          {{- end }}
+    {{- end }}
+    {{- end }}
+{{- end }}
+
+{{/* The full name of a rocketmq release, which values name as RELEASE or RELEASE/FULLNAME. */}}
+{{- define "rocketmq-topic-transfer@0.8.0.fullNameOf" -}}
+{{ ternary (base .) (print . "-rocketmq") (regexMatch "/|rocketmq" .) }}
+{{- end }}

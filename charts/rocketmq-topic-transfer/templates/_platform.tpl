@@ -21,6 +21,7 @@
 {{- $hasMesh := or ($apis.Has "networking.istio.io/v1") ($apis.Has "networking.istio.io/v1beta1") ($apis.Has "linkerd.io/v1alpha2") }}
 {{- $assignsIds := and ($apis.Has "security.openshift.io/v1") (not $isLegacy) }}
 {{- $_ := set .midships "installed" $installed }}
+{{- $_ := set .midships "applied" (dig "data" "desired.json" "{}" $installed | fromJson | dig "values" (dict)) }}
 {{- $_ := set .midships "configMaps" (default (list) $all.items) }}
 {{- $_ := set .midships "isLive" $isLive }}
 {{- $_ := set .midships "hasFlux" $hasFlux }}
@@ -34,20 +35,21 @@
 {{- $_ := set .midships "createsSecrets" (or (not (empty .Values.extraManifests)) (contains "/charts/" .Template.BasePath) (not $isLive)) }}
 {{- end }}
 
-{{/* The default image of an unpublished chart is a Docker Hub name that this project does not own, so it is never pulled. */}}
+{{/* The default image of an unpublished chart is a Docker Hub name that this project does not own, so it is never pulled. A registry can be
+     a proxy for Docker Hub. */}}
 {{- define "rocketmq-topic-transfer@0.8.0.guardPlaceholder" -}}
 {{- $image := .Values.hook.image }}
 {{- $reference := include "rocketmq-topic-transfer@0.8.0.image" (dict "root" . "image" $image) }}
-{{- if and (regexMatch `^(([a-z0-9-]+\.)?docker\.io/)?midships/hook:[^@]+$` $reference) (ne $image.pullPolicy "Never") }}
+{{- $isOnHub := regexMatch `^(([a-z0-9-]+\.)?docker\.io/)?midships/hook:[^@]+$` $reference }}
+{{- if and (or $isOnHub (and (eq $image.repository "midships/hook") (not (contains "@" $reference)))) (ne $image.pullPolicy "Never") }}
   {{- $_ := set $image "pullPolicy" "Never" }}
   {{- $message := printf (print
         "hook.image: %s is a placeholder and is never pulled. Use `midships install`, or run `midships publish` with "
         "--with-images or --hook-image and install the published chart (docs/platform/publishing.md), or set "
-        "hook.image.repository to your own copy. If the image is preloaded on every node, set hook.image.pullPolicy to Never.")
-      $reference }}
-  {{- $old := dig "data" "desired.json" "{}" .midships.installed | fromJson | dig "values" (dict) }}
-  {{- $isInUse := and (eq (dig "hook" "image" "repository" "" $old) $image.repository) (eq (get $old "imageRegistry") .Values.imageRegistry) }}
-  {{- if and .midships.isLive (not $isInUse) }}
+        "hook.image.repository to your own copy, with its registry. If the image is preloaded on every node, set "
+        "hook.image.pullPolicy to Never.") $reference }}
+  {{- $isInUse := and (eq (dig "hook" "image" "repository" "" .midships.applied) $image.repository) (eq (get .midships.applied "imageRegistry") .Values.imageRegistry) }}
+  {{- if and .midships.isLive (not (and $isInUse $isOnHub)) }}
     {{- $_ := set .midships "refusal" $message }}
   {{- end }}
   {{- $_ := set .midships "warnings" (append .midships.warnings $message) }}

@@ -1,5 +1,5 @@
 {{- include "rocketmq-topic-transfer@0.8.0.prepare" . -}}
 {{/* Refuses values before anything is installed; makes no object. */}}
-{{- include "rocketmq-topic-transfer@0.8.0.refuse" . }}
 {{- include "rocketmq-topic-transfer@0.8.0.refuseRename" . }}
+{{- include "rocketmq-topic-transfer@0.8.0.refuse" . }}
 {{- with .midships.refusal }}{{ fail . }}{{ end }}

@@ -55,7 +55,7 @@ esac
 case "$1" in
   broker)
     required cat
-    needed_to 'check and repair the store' cp dd grep ls mkdir od rmdir sync touch tr
+    needed_to 'check and repair the store' cp dd grep ls mkdir od rmdir sort sync touch tr
     [ -n "${MIDSHIPS_TLS:-}" ] || needed_to 'send requests to other servers during the start and the drain' bash
     command -v nslookup >/dev/null || needed_to "wait for the broker's DNS name" getent
     ;;

@@ -35,6 +35,30 @@ if [ -n "${MIDSHIPS_TLS:-}" ] || command -v bash >/dev/null; then
   done
 fi
 
+# Whether a master of the cluster has the setting $1.
+has_master_with() {
+  for server in $(tr ';' ' ' </config/proxy/name-servers); do
+    for master in $(sh /scripts/remoting.sh "$server" 106 '' | grep -a -o '[{,]"\{0,1\}0"\{0,1\}:"[^"]*"' | sed 's/^[^:]*:"//; s/"$//'); do
+      settings="$(sh /scripts/remoting.sh "$master" 26 '' | grep -a -c -x -F -e "$1" -e "brokerClusterName=$MIDSHIPS_CLUSTER" || true)"
+      [ "$settings" != 2 ] || return 0
+    done
+  done
+  return 1
+}
+
+# A proxy has no volume that shows what its clients are used to, so it follows the brokers. $1 is a pinned field.
+await_master_with() {
+  while [ ! -s /scripts/compared ] && grep -q "^$1=" /scripts/defaulted && ! has_master_with "$2"; do
+    echo "[default-changed] not starting: no master runs with the default of $1. State its value, and delete this pod."
+    sleep 5
+  done
+}
+
+if [ -n "${MIDSHIPS_TLS:-}" ] || command -v bash >/dev/null; then
+  await_master_with accessControl.enforced authenticationEnabled=true
+  await_master_with networkPolicy.namespaces midshipsPins=checked
+fi
+
 # While TLS is turned on, brokers are restarted one after the other; proxies of before go on in plain text meanwhile.
 if [ "${MIDSHIPS_TLS:-}" = permissive ]; then
   /midships/midships-hook encrypted "$(cat /config/proxy/name-servers)" \

@@ -15,9 +15,11 @@ case "$1" in
   *) address="$1:10911" ;;
 esac
 command="$2"
-if [ "$3" = brokerPermission=6 ]; then
-  command=open
-fi
+case "$3" in
+  brokerPermission=6) command=open ;;
+  brokerPermission=4?*) command=pause ;;
+  brokerPermission=6?*) command=resume ;;
+esac
 case "$command" in
   1002 | 1006) set -- "$address" "$command" --group "$3" ;;
   100 | 219) set -- "$address" "$command" --entry "$3" ;;

@@ -216,7 +216,7 @@ limits:
 {{- $count := int .Values.nameServers.count }}
 {{- if eq .Values.nameServers.source "Release" }}
 {{- $other := .Values.nameServers.release }}
-{{- $service = printf "%s-name-server" (ternary (base $other.name) (printf "%s-rocketmq" $other.name) (regexMatch "/|rocketmq" $other.name)) }}
+{{- $service = printf "%s-name-server" (include "rocketmq@0.8.0.fullNameOf" $other.name) }}
 {{- $namespace = default .Release.Namespace $other.namespace }}
 {{- $count = int $other.count }}
 {{- end }}
@@ -234,4 +234,33 @@ limits:
 {{- range .Values.nameServers.extraAddresses }};{{ . }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* The full name of a rocketmq release, which values name as RELEASE or RELEASE/FULLNAME. */}}
+{{- define "rocketmq@0.8.0.fullNameOf" -}}
+{{ ternary (base .) (print . "-rocketmq") (regexMatch "/|rocketmq" .) }}
+{{- end }}
+
+{{/* Fills in the names of the generated Secrets that the values select, and lists them in .midships.generatedKeys. */}}
+{{- define "rocketmq@0.8.0.selectKeys" -}}
+{{- $acl := .Values.accessControl }}
+{{- $connection := .Values.connectionSecret }}
+{{- $administrator := print (include "rocketmq@0.8.0.fullName" .) "-keys" }}
+{{- $application := print (include "rocketmq@0.8.0.fullName" .) "-application" }}
+{{- $_ := set .midships "sharesKeys" (and $acl.enforced (not $acl.secretName)) }}
+{{- if $acl.enforced }}
+{{- $_ := set $acl "secretName" ($acl.secretName | default $administrator) }}
+{{- end }}
+{{- $storesUsers := and $acl.secretName .Values.brokers.enabled (not (hasPrefix "4." (toString .Values.brokers.image.tag))) }}
+{{- $hasUser := and $storesUsers $connection.enabled $connection.generateUser (eq ($connection.accountSecretName | default $application) $application) }}
+{{- if $hasUser }}
+{{- $_ := set $connection "accountSecretName" $application }}
+{{- end }}
+{{- $_ := set .midships "generatedKeys" (compact (list (ternary $administrator "" (eq $acl.secretName $administrator)) (ternary $application "" (not (not $hasUser))))) }}
+{{- end }}
+
+{{/* The `namespaceSelector` of the release's namespace and of networkPolicy.namespaces. */}}
+{{- define "rocketmq@0.8.0.admittedNamespaces" -}}
+{{- $names := prepend .Values.networkPolicy.namespaces .Release.Namespace | uniq }}
+{{- if has "*" $names }}{}{{ else }}{matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: {{ toJson $names }}}]}{{ end }}
 {{- end }}

@@ -20,7 +20,10 @@
       {{- end }}
     {{- end }}
     {{- else }}
-    - namespaceSelector: {}
+    - namespaceSelector: {{ include "rocketmq@0.8.0.admittedNamespaces" $ }}
+    {{- end }}
+    {{- range ternary (without .Values.networkPolicy.namespaces "*") (list) (not (empty .Values.networkPolicy.clients)) }}
+    - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: {{ quote . }}}}
     {{- end }}
 {{- end }}
 

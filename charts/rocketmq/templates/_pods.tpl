@@ -160,7 +160,11 @@ spec:
 
 {{/* The constraints that spread a component over zones, and the user's $.constraints for the pods with $.peers. */}}
 {{- define "rocketmq@0.8.0.topologySpread" }}
-      {{- if or ($.Values.zones).enabled $.constraints }}
+      {{- $isApart := $.isApart }}
+      {{- range $.constraints }}
+      {{- $isApart = and $isApart (not (and (eq .topologyKey "kubernetes.io/hostname") (eq .whenUnsatisfiable "DoNotSchedule"))) }}
+      {{- end }}
+      {{- if or $isApart ($.Values.zones).enabled $.constraints }}
       topologySpreadConstraints:
         {{- if and ($.Values.zones).enabled (not $.isStateless) }}
         - topologyKey: topology.kubernetes.io/zone
@@ -184,6 +188,27 @@ spec:
               {{- range list $.spreadLabel }}
               {{ . }}
               {{- end }}
+        {{- end }}
+        {{- if $isApart }}
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          {{- if and $.copiesLabel (eq (int $.number) 0) (not $.Values.controllers.enabled) }}
+          # A master also avoids the other masters, so that one node cannot stop every send.
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "rocketmq@0.8.0.fullName" $ }}
+            matchExpressions:
+              - {key: midships/spread, operator: In, values: [master, {{ quote $.group }}]}
+          {{- else }}
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "rocketmq@0.8.0.fullName" $ }}
+              {{- range concat $.peers (list $.copiesLabel) | compact | uniq }}
+              {{ . }}
+              {{- end }}
+          {{- end }}
         {{- end }}
         {{- range $.constraints }}
         {{- if and ($.Values.zones).enabled (eq .topologyKey "topology.kubernetes.io/zone") }}{{ continue }}{{ end }}

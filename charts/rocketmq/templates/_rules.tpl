@@ -243,12 +243,6 @@ brokers.commitLogFileMegabytes|{{ printf "%v MB on a volume of %v" (int $.Values
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq@0.8.0.rule.synchronous-replication-has-replicas" -}}
-{{- if and (eq $.Values.brokers.replication "Synchronous") (eq (int $.Values.brokers.replicasPerGroup) 0) }}
-brokers.replication|Synchronous without replicas
-{{- end }}
-{{- end }}
-
 {{- define "rocketmq@0.8.0.rule.source-group-exists" -}}
 {{- if and $.Values.brokers.enabled (ge (int $.Values.brokers.newGroupsFrom) (int $.Values.brokers.groups)) }}
 brokers.newGroupsFrom|{{ printf "%v with %v groups" (int $.Values.brokers.newGroupsFrom) (int $.Values.brokers.groups) }}
@@ -305,22 +299,17 @@ proxy.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq@0.8.0.rule.access-control-has-credentials" -}}
-{{- if and $.Values.accessControl.enforced (not $.Values.accessControl.secretName) }}
-accessControl.secretName|no Secret
-{{- end }}
-{{- end }}
-
 {{- define "rocketmq@0.8.0.rule.access-control-is-of-version-4-or-5-3-3" -}}
-{{- if and $.Values.accessControl.secretName $.field.enabled (or (hasPrefix "5.0." $.field.image.tag)
-      (hasPrefix "5.1." $.field.image.tag) (hasPrefix "5.2." $.field.image.tag) (hasPrefix "5.3.0" $.field.image.tag)
-      (hasPrefix "5.3.1" $.field.image.tag) (hasPrefix "5.3.2" $.field.image.tag)) }}
+{{- if and (or $.Values.accessControl.secretName $.Values.accessControl.enforced) $.field.enabled
+    (or (hasPrefix "5.0." $.field.image.tag) (hasPrefix "5.1." $.field.image.tag) (hasPrefix "5.2." $.field.image.tag)
+      (hasPrefix "5.3.0" $.field.image.tag) (hasPrefix "5.3.1" $.field.image.tag) (hasPrefix "5.3.2" $.field.image.tag)) }}
 {{ $.section }}.image.tag|{{ $.field.image.tag }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq@0.8.0.rule.access-control-of-version-4-has-no-replicas" -}}
-{{- if and $.Values.accessControl.secretName $.Values.brokers.enabled (hasPrefix "4." $.Values.brokers.image.tag) (ne (int $.Values.brokers.replicasPerGroup) 0) }}
+{{- if and (or $.Values.accessControl.secretName $.Values.accessControl.enforced) $.Values.brokers.enabled
+    (hasPrefix "4." $.Values.brokers.image.tag) (ne (int $.Values.brokers.replicasPerGroup) 0) }}
 brokers.replicasPerGroup|{{ int $.Values.brokers.replicasPerGroup }}
 {{- end }}
 {{- end }}
@@ -579,7 +568,7 @@ backup.encryption.identitySecretName|no value
 
 {{- define "rocketmq@0.8.0.rule.users-have-acl" -}}
 {{- if $.Values.accessControl.users }}
-{{- if not $.Values.accessControl.secretName }}
+{{- if not (or $.Values.accessControl.secretName $.Values.accessControl.enforced) }}
 accessControl.users|no administrator
 {{- else if not $.Values.brokers.enabled }}
 accessControl.users|no brokers
@@ -641,6 +630,19 @@ tls.issuerRef.kind|{{ $.Values.tls.issuerRef.kind }}
 {{- define "rocketmq@0.8.0.rule.stop-keeps-data" -}}
 {{- if and $.Values.stopped (not $.Values.allowDataLossOnStop) (and $.Values.brokers.enabled (eq $.Values.brokers.storage.mode "EmptyDir")) }}
 stopped|{{ $.Values.stopped }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq@0.8.0.rule.external-access-is-restricted" -}}
+{{- if and (not (or $.Values.accessControl.enforced $.Values.outside.allowUnauthenticated)) $.Values.brokers.enabled $.Values.outside.nodePorts }}
+outside.nodePorts|true without ACL
+{{- end }}
+{{- if and (not (or $.Values.accessControl.enforced $.Values.outside.allowUnauthenticated)) $.Values.brokers.enabled
+    $.Values.outside.loadBalancers (or (not $.Values.outside.sourceRanges) (not $.Values.outside.omitNodePorts)) }}
+outside.loadBalancers|true without ACL
+{{- end }}
+{{- if and (not (or $.Values.accessControl.enforced $.Values.outside.allowUnauthenticated)) $.Values.proxy.enabled (ne $.Values.proxy.service.type "ClusterIP") }}
+proxy.service.type|an external type without ACL
 {{- end }}
 {{- end }}
 
@@ -710,6 +712,71 @@ stopped|{{ $.Values.stopped }}
 {{- range $path, $values := last . }}
 {{- if not (has (include "rocketmq@0.8.0.valueAt" (list (first $) $path) | trimAll `"`) $values) }}{{ $path }}{{ end }}
 {{- end }}
+{{- end }}
+
+{{/* A default never changes what a release already has. rules.json lists the fields, and `prepare` those that it has filled in. */}}
+
+{{/* A field's value in the applied revision, as JSON. Takes a list of the root and the path. */}}
+{{- define "rocketmq@0.8.0.appliedValue" -}}
+{{- $root := first . }}
+{{- $path := last . }}
+{{- $value := $root.midships.applied }}
+{{- range splitList "." $path }}{{ $value = ternary $value (dict) (kindIs "map" $value) }}{{ $value = index $value . }}{{ end }}
+{{- /* Up to 0.7, newer fields are in manifest.json if they differ from their defaults. */}}
+{{- $changed := dig "data" "manifest.json" "{}" $root.midships.installed | fromJson | dig "values" (dict) }}
+{{- if not (kindIs "invalid" $value) }}{{ toJson $value }}
+{{- else if hasKey $changed $path }}{{ get $changed $path | toJson }}
+{{- else }}{{ dig $path "before" (include "rocketmq@0.8.0.valueAt" .) $root.midships.rules.pins }}
+{{- end }}
+{{- end }}
+
+{{/* Without `lookup`, the pre-upgrade Job and the pods make this check. */}}
+{{- define "rocketmq@0.8.0.refuseNewDefaults" -}}
+{{- $kept := dict }}
+{{- $steps := list }}
+{{- $locked := list }}
+{{- range $path, $source := ternary .midships.defaulted (dict) (not (empty .midships.applied)) }}
+  {{- $pin := get $.midships.rules.pins $path }}
+  {{- $old := include "rocketmq@0.8.0.appliedValue" (list $ $path) }}
+  {{- $new := include "rocketmq@0.8.0.valueAt" (list $ $path) }}
+  {{- $changes := ne $old $new }}
+  {{- range $other, $values := $pin.when }}
+    {{- $changes = and $changes (has (include "rocketmq@0.8.0.appliedValue" (list $ $other) | trimAll `"`) $values) }}
+  {{- end }}
+  {{- if $changes }}
+    {{- $group := $kept }}
+    {{- range splitList "." $path | initial }}{{ $group = get (merge $group (dict . (dict))) . }}{{ end }}
+    {{- $_ := set $group (splitList "." $path | last) (mustFromJson $old) }}
+    {{- $steps = append $steps (printf "- %s=%s: %s" $path $new $pin.adoption) }}
+    {{- if eq $source "locked" }}{{ $locked = append $locked $path }}{{ end }}
+  {{- end }}
+{{- end }}
+{{- $choices := printf "%s\n%s\n%s" (toYaml $kept | indent 2) "To adopt a default, state its value instead:" (join "\n" $steps) }}
+{{- if $locked }}
+{{- fail (printf (print
+        "This offering locks %s without stating a value, and the default differs from what the release has. Nothing was "
+        "changed.\nTo keep the release as it is, the offering's author adds these values under `locked` or `presets`:\n%s")
+      (join ", " $locked) $choices) }}
+{{- else if $steps }}
+{{- fail (printf "%s\n%s\n%s" "defaults-changed: a default of this chart differs from what the release has. Nothing was changed."
+      "To keep the release as it is, add these values (`midships upgrade` adds them for you):" $choices) }}
+{{- end }}
+{{- end }}
+
+{{/* The ConfigMap keys from which pins.sh compares the defaults with a volume. */}}
+{{- define "rocketmq@0.8.0.pinFiles" -}}
+{{- $all := list }}
+{{- $defaulted := list }}
+{{- range $path, $pin := .midships.rules.pins }}
+{{- if $pin.isCheckedInPod }}
+  {{- $value := include "rocketmq@0.8.0.valueAt" (list $ $path) }}
+  {{- $all = append $all (printf "%s=%s\n" $path $value) }}
+  {{- if hasKey $.midships.defaulted $path }}{{ $defaulted = append $defaulted (printf "%s=%s\n" $path $pin.before) }}{{ end }}
+{{- end }}
+{{- end -}}
+pins: {{ join "" $all | quote }}
+defaulted: {{ join "" $defaulted | quote }}
+compared: {{ ternary "" "true" (empty .midships.applied) | quote }}
 {{- end }}
 
 {{/* The violated advisories, as a JSON object of messages by path. Reads only the values. */}}

@@ -13,13 +13,17 @@
 {{- $role := include "rocketmq@0.8.0.brokerRole" (dict "root" $ "number" $number) }}
 {{- $label := include "rocketmq@0.8.0.brokerLabel" (dict "root" $ "number" $number) }}
 {{- $port := include "rocketmq@0.8.0.brokerPort" (dict "root" $ "group" $group "number" $number) | int }}
-{{- $startsClosed := and (eq $number 0) (eq $.Values.brokers.replication "Synchronous") (not $.Values.controllers.enabled) }}
+{{- $startsClosed := and (eq $number 0) (eq $.Values.brokers.replication "Synchronous") (gt (int $.Values.brokers.replicasPerGroup) 0) (not $.Values.controllers.enabled) }}
     metadata:
       labels:
         {{- include "rocketmq@0.8.0.podLabels" $ | nindent 8 }}
         midships/component: broker
+        midships/checks-defaults: "true"
         midships/group: {{ $group | quote }}
         {{ $label }}
+        {{- if and $.Values.spreadOverNodes (not $.Values.controllers.enabled) }}
+        midships/spread: {{ ternary "master" (print $group) (eq $number 0) | quote }}
+        {{- end }}
         {{- if $.Values.metrics.enabled }}
         midships/metrics: {{ include "rocketmq@0.8.0.fullName" $ }}
         {{- end }}
@@ -35,8 +39,9 @@
     spec:
       {{- include "rocketmq@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.brokers.pod) $) }}
       {{- include "rocketmq@0.8.0.topologySpread" (merge (dict "constraints" $.Values.brokers.pod.topologySpread
-              "copiesLabel" (print "midships/group: " ($.group | quote)) "peers" (list "midships/component: broker")
-              "spreadLabel" "midships/component: broker") $) }}
+              "copiesLabel" (print "midships/group: " ($.group | quote))
+              "isApart" (and $.Values.spreadOverNodes (eq $.Values.brokers.pod.antiAffinity "Soft") (not $.Values.brokers.pod.affinity))
+              "peers" (list "midships/component: broker") "spreadLabel" "midships/component: broker") $) }}
       {{- $security := dict "root" $ "overrides" $.Values.brokers.pod "user" 3000 "group" 3000 "hasVolumes" true }}
       {{- include "rocketmq@0.8.0.resolveSecurity" $security }}
       securityContext:
@@ -89,6 +94,21 @@
         {{- toYaml $.Values.brokers.pod.affinity | nindent 8 }}
       {{- else if ne $strict "None" }}
       affinity:
+        {{- if and $.Values.spreadOverNodes (eq $strict "Soft") (not $.Values.controllers.enabled) }}
+        # A master shares its node with another group's replica. In any order of scheduling, that leaves a node for each other master.
+        podAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    midships/cluster: {{ include "rocketmq@0.8.0.fullName" $ }}
+                    midships/component: broker
+                  matchExpressions:
+                    - {key: midships/group, operator: NotIn, values: [{{ quote $group }}]}
+                    - {key: midships/spread, operator: {{ ternary "NotIn" "In" (eq $number 0) }}, values: [master]}
+        {{- end }}
         podAntiAffinity:
           {{- if eq $strict "Hard" }}
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -127,12 +147,10 @@
           image: {{ include "rocketmq@0.8.0.image" (dict "root" $ "image" $.Values.brokers.image) | quote }}
           imagePullPolicy: {{ $.Values.brokers.image.pullPolicy }}
           command: ["sh", "/scripts/broker.sh"]
-          {{- if or (eq $number 0) $.Values.controllers.enabled }}
           lifecycle:
             preStop:
               exec:
                 command: ["sh", "/scripts/drain.sh"]
-          {{- end }}
           env:
             - name: MIDSHIPS_HEAP_MEGABYTES
               value: {{ include "rocketmq@0.8.0.heap.brokers" $ | quote }}
@@ -360,8 +378,8 @@ spec:
       targetPort: fast
 {{- include "rocketmq@0.8.0.disruptionBudget" (merge (dict "component" "broker" "name" $service "spare" $.Values.brokers.replicasPerGroup) $) }}
 {{- $digest := include "rocketmq@0.8.0.brokerTemplateDigest" . }}
-{{- range $group := until (int .Values.brokers.groups) }}
 {{- range $number := until (add (int $.Values.brokers.replicasPerGroup) 1 | int) }}
+{{- range $group := until (int $.Values.brokers.groups) }}
 {{- $role := include "rocketmq@0.8.0.brokerRole" (dict "root" $ "number" $number) }}
 {{- $label := include "rocketmq@0.8.0.brokerLabel" (dict "root" $ "number" $number) }}
 {{- $port := include "rocketmq@0.8.0.brokerPort" (dict "root" $ "group" $group "number" $number) | int }}

@@ -10,7 +10,10 @@
         "maxTransferBytesOnMessageInMemory maxTransferCountOnMessageInDisk maxTransferCountOnMessageInMemory "
         "osPageCacheBusyTimeOutMills slaveReadEnable transactionCheckMax transactionTimeOut") | splitList " ") .online }}
 {{- $defaults := dict "autoCreateTopicEnable" "false" "cleanFileForciblyEnable" "false" "slaveReadEnable" "true" }}
-{{- if and (eq .Values.brokers.replication "Synchronous") (not .Values.controllers.enabled) }}
+{{- $isSynchronous := and (eq .Values.brokers.replication "Synchronous") (gt (int .Values.brokers.replicasPerGroup) 0) }}
+{{- if and $isSynchronous .Values.controllers.enabled .Values.controllers.requireReplica (gt (int .Values.brokers.replicasPerGroup) 1) }}
+{{- $_ := set $defaults "minInSyncReplicas" "2" }}
+{{- else if and $isSynchronous (not .Values.controllers.enabled) }}
 {{- $_ := set $defaults "inSyncReplicas" "2" }}
 {{- end }}
 {{- range $key, $value := .Values.brokers.configuration }}
@@ -43,7 +46,7 @@ brokerId=-1
 brokerRole=SLAVE
 allAckInSyncStateSet={{ eq .Values.brokers.replication "Synchronous" }}
 {{- else }}
-brokerRole={{ ternary "SYNC_MASTER" "ASYNC_MASTER" (eq .Values.brokers.replication "Synchronous") }}
+brokerRole={{ ternary "SYNC_MASTER" "ASYNC_MASTER" $isSynchronous }}
 {{- end }}
 flushDiskType={{ ternary "SYNC_FLUSH" "ASYNC_FLUSH" (eq .Values.brokers.flush "Synchronous") }}
 listenPort=10911
@@ -67,6 +70,7 @@ metadata:
   {{- include "rocketmq@0.8.0.metadata" (merge (dict "name" (print (include "rocketmq@0.8.0.fullName" $) "-scripts")) $) | nindent 2 }}
 data:
   namespace: {{ .Release.Namespace | quote }}
+  {{- include "rocketmq@0.8.0.pinFiles" . | nindent 2 }}
   absence.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/absence.sh" | trimSuffix "\n") "    ${1}" }}
   asking.sh: |
@@ -101,6 +105,10 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/namespace.sh" | trimSuffix "\n") "    ${1}" }}
   opening.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/opening.sh" | trimSuffix "\n") "    ${1}" }}
+  pause.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/pause.sh" | trimSuffix "\n") "    ${1}" }}
+  pins.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/pins.sh" | trimSuffix "\n") "    ${1}" }}
   orders.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/orders.sh" | trimSuffix "\n") "    ${1}" }}
   outdated.sh: |

@@ -23,7 +23,7 @@ earlyOwner: {{ $name }}-connection-owner
 {{- $first := splitList ";" $list | first | splitList ":" }}
 {{- if $hasLogin }}
 files: {username: /etc/midships-connection/username, password: /etc/midships-connection/password}
-{{- else if .Values.accessControl.secretName }}
+{{- else if and .Values.accessControl.secretName (or .Values.brokers.enabled (not .Values.connectionSecret.generateUser)) }}
 files: {username: accessKey, password: secretKey}
 {{- end }}
 data:

@@ -139,7 +139,9 @@ spec:
     spec:
       {{- include "rocketmq@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.controllers.pod) $) }}
       {{- include "rocketmq@0.8.0.topologySpread" (merge (dict "constraints" $.Values.controllers.pod.topologySpread
-              "peers" (list "midships/component: controller") "spreadLabel" "midships/component: controller") $) }}
+              "isApart" (and $.Values.spreadOverNodes (eq $.Values.controllers.pod.antiAffinity "Soft")
+                (not $.Values.controllers.pod.affinity)) "peers" (list "midships/component: controller")
+              "spreadLabel" "midships/component: controller") $) }}
       {{- $security := dict "root" $ "overrides" $.Values.controllers.pod "user" 3000 "group" 3000 "hasVolumes" true }}
       {{- include "rocketmq@0.8.0.resolveSecurity" $security }}
       securityContext:

@@ -6,6 +6,7 @@
       labels:
         {{- include "rocketmq@0.8.0.podLabels" . | nindent 8 }}
         midships/component: name-server
+        midships/checks-defaults: "true"
         {{- with .Values.nameServers.pod.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -16,7 +17,9 @@
     spec:
       {{- include "rocketmq@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.nameServers.pod) $) }}
       {{- include "rocketmq@0.8.0.topologySpread" (merge (dict "constraints" $.Values.nameServers.pod.topologySpread
-              "peers" (list "midships/component: name-server") "spreadLabel" "midships/component: name-server") $) }}
+              "isApart" (and $.Values.spreadOverNodes (eq $.Values.nameServers.pod.antiAffinity "Soft")
+                (not $.Values.nameServers.pod.affinity)) "peers" (list "midships/component: name-server")
+              "spreadLabel" "midships/component: name-server") $) }}
       {{- $security := dict "root" $ "overrides" $.Values.nameServers.pod "user" 3000 "group" 3000 "hasVolumes" true }}
       {{- include "rocketmq@0.8.0.resolveSecurity" $security }}
       securityContext:

@@ -46,7 +46,7 @@ spec:
         - port: {{ ternary "replication" 10912 $.Values.outside.nodePorts }}
     # Brokers, proxies, consoles and hook Jobs of other releases, which may share the name servers, whatever the clients are.
     - from:
-        - namespaceSelector: {}
+        - namespaceSelector: {{ include "rocketmq@0.8.0.admittedNamespaces" . }}
           podSelector:
             matchExpressions:
               - key: midships/component
@@ -61,7 +61,7 @@ spec:
     # Hook Jobs of other releases, which may move topics between the brokers of two, and proxies and consoles, which reach all
     # brokers that the name servers list.
     - from:
-        - namespaceSelector: {}
+        - namespaceSelector: {{ include "rocketmq@0.8.0.admittedNamespaces" . }}
           podSelector:
             matchExpressions:
               - key: midships/component
@@ -80,6 +80,37 @@ spec:
         - port: 8081
         - port: 8080
 ---
+{{- if and (hasKey .midships.defaulted "networkPolicy.namespaces") (not .midships.isLive) }}
+# A policy applies at once, even if hooks are skipped. The pods of a chart that admitted all namespaces keep doing so.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "name" (print (include "rocketmq@0.8.0.fullName" $) "-former-default")) $) | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels:
+      midships/cluster: {{ include "rocketmq@0.8.0.fullName" . }}
+    matchExpressions:
+      - {key: midships/component, operator: In, values: [name-server, broker, proxy]}
+      - {key: midships/checks-defaults, operator: DoesNotExist}
+  policyTypes:
+    - Ingress
+  ingress:
+    - from:
+        - namespaceSelector: {}
+          {{- if .Values.networkPolicy.clients }}
+          podSelector:
+            matchExpressions:
+              - {key: midships/component, operator: In, values: [broker, console, hook, proxy]}
+          {{- end }}
+      ports:
+        - port: 9876
+        - port: {{ ternary "broker" 10911 $.Values.outside.nodePorts }}
+        - port: {{ ternary "fast" 10909 $.Values.outside.nodePorts }}
+        - port: 8081
+        - port: 8080
+---
+{{- end }}
 {{- if and .Values.proxy.enabled (ne .Values.proxy.service.type "ClusterIP") }}
 # Who comes from outside has the address of a node here, or one that nobody knows before.
 apiVersion: networking.k8s.io/v1

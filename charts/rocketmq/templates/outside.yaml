@@ -27,6 +27,9 @@ spec:
   {{- with $.Values.outside.sourceRanges }}
   loadBalancerSourceRanges:
     {{- toYaml . | nindent 4 }}
+  {{- if $.Values.outside.omitNodePorts }}
+  allocateLoadBalancerNodePorts: false
+  {{- end }}
   {{- end }}
   {{- end }}
   selector:
@@ -64,6 +67,9 @@ spec:
   {{- with $.Values.outside.sourceRanges }}
   loadBalancerSourceRanges:
     {{- toYaml . | nindent 4 }}
+  {{- if $.Values.outside.omitNodePorts }}
+  allocateLoadBalancerNodePorts: false
+  {{- end }}
   {{- end }}
   {{- end }}
   # As inside: a broker registers itself before it is ready.

@@ -169,8 +169,10 @@ rules:
 
   {{- $isOffline := not $.midships.isLive }}
   {{- $disabled := list }}
+  {{- $isNewChart := false }}
+  {{- with dig "data" "desired.json" "" $.midships.installed }}{{ $isNewChart = ne (fromJson .).chartVersion "0.8.0" }}{{ end }}
   {{- $rendering := dict
-      "keepsPods" (or $isOffline (eq $.Values.brokers.storage.mode "EmptyDir") $.Values.tls.secretName
+      "keepsPods" (or $isOffline $isNewChart (eq $.Values.brokers.storage.mode "EmptyDir") $.Values.tls.secretName
         (eq (toString $.Values.outside.advertise) "LoadBalancer") | empty | not) }}
   {{- if $rendering.keepsPods }}
   # To label pods as up to date when only the chart has changed, or after a resize.
@@ -200,6 +202,7 @@ rules:
     verbs: [get, create, patch, delete]
   {{- end }}
   {{- if not (and $.Values.backup.enabled $.Values.backup.beforeUpgrade) }}{{ $disabled = append $disabled (print $name "-pre-backup") }}{{ end }}
+  {{- if not $.Values.backup.enabled }}{{ $disabled = append $disabled (print $name "-test-storage") }}{{ end }}
   {{- if not $.Values.restore.enabled }}{{ $disabled = append $disabled (print $name "-restore") }}{{ end }}
   {{- with $disabled }}
   # Helm keeps the failed Job of a hook that has been turned off.

@@ -84,6 +84,9 @@ spec:
       labels:
         {{- include "rocketmq@0.8.0.podLabels" . | nindent 8 }}
         midships/component: proxy
+        {{- if not (has "*" .Values.networkPolicy.namespaces) }}
+        midships/checks-defaults: "true"
+        {{- end }}
         {{- if $.Values.metrics.enabled }}
         midships/metrics: {{ include "rocketmq@0.8.0.fullName" $ }}
         {{- end }}

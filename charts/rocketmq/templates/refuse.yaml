@@ -1,5 +1,6 @@
 {{- include "rocketmq@0.8.0.prepare" . -}}
 {{/* Refuses values before anything is installed; makes no object. */}}
-{{- include "rocketmq@0.8.0.refuse" . }}
 {{- include "rocketmq@0.8.0.refuseRename" . }}
+{{- include "rocketmq@0.8.0.refuseNewDefaults" . }}
+{{- include "rocketmq@0.8.0.refuse" . }}
 {{- with .midships.refusal }}{{ fail . }}{{ end }}

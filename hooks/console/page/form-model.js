@@ -52,14 +52,14 @@ export function unmetConditions({ schema }, values) {
 export const isVisible = (field, values) => unmetConditions(field, values).length === 0;
 
 /**
- * The values file of a new release: visible fields that differ from the defaults. The version is always included, so that a newer
- * chart's default cannot change it.
+ * The values file of a new release: visible fields that differ from the defaults. The version and the pinned fields are always
+ * included, so that a newer chart's default cannot change them.
  * @type {(fields: Field[], values: Values) => Values}
  */
 export function installValues(fields, values) {
   return fields
     .filter((field) => isVisible(field, values))
-    .filter(({ path, schema }) => VERSIONS.includes(path) || canonical(at(values, path)) !== canonical(schema.default))
+    .filter(({ path, schema }) => VERSIONS.includes(path) || schema["x-pinned"] || canonical(at(values, path)) !== canonical(schema.default))
     .reduce((output, { path }) => withValue(output, path, at(values, path)), {});
 }
 

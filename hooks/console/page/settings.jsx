@@ -26,7 +26,7 @@ function given(values, schema, published) {
       const inner = given(value, own, published?.[name]);
       return Object.keys(inner).length > 0 ? [[name, inner]] : [];
     }
-    return value === undefined || canonical(value) === canonical(published?.[name] ?? own?.default) ? [] : [[name, value]];
+    return value === undefined || (!own?.["x-pinned"] && canonical(value) === canonical(published?.[name] ?? own?.default)) ? [] : [[name, value]];
   });
   return Object.fromEntries(entries);
 }

@@ -333,7 +333,7 @@ fn change_tells_what_each_changed_field_takes() {
     output: brokers.image.tag: "5.4.0" -> "5.5.0"
     output:     Restarts the affected pods one at a time, closing their client connections.
     output: PRECONDITION (brokers.groups): Unread and dead-letter messages block the scale-in. Consumed messages on the removed groups can no longer be replayed.
-    output: the upgrade runs change_name_servers, remove_brokers; pass --timeout 56m to Helm
+    output: the upgrade runs change_name_servers, remove_brokers; pass --timeout 64m to Helm
     notes: error: 1 of 4 changes would be refused
     "#);
     assert_snapshot!(stage.run("change old.yaml old.yaml --chart rocketmq"), @r"
@@ -691,7 +691,7 @@ fn an_offering_is_made_checked_and_packed() {
     exit 0
     output: nameServers.count: 1 -> 3
     output:     Changing this updates the name server list of every broker (change_name_servers). Brokers before 4.9.4 need a rolling restart.
-    output: the upgrade runs change_name_servers; pass --timeout 26m to Helm
+    output: the upgrade runs change_name_servers; pass --timeout 34m to Helm
     ");
     assert_snapshot!(stage.run("package --offering queue.yaml --out packages"), @r"
     exit 0

@@ -165,7 +165,7 @@ brokers: {groups: 2, allowRestart: true, image: {tag: 5.5.0}, storage: {size: 40
         brokers.groups: 3 to 2: {"effect":"operation","operation":"remove_brokers"}
         brokers.image.tag: "5.4.0" to "5.5.0": {"effect":"restart"}
         brokers.storage.size: "20Gi" to "40Gi": {"effect":"operation","operation":"grow_volumes"}
-        ["change_name_servers", "remove_brokers", "grow_volumes"] Some(3360)
+        ["change_name_servers", "remove_brokers", "grow_volumes"] Some(3840)
         "#);
     }
 
@@ -177,13 +177,13 @@ brokers: {groups: 2, allowRestart: true, image: {tag: 5.5.0}, storage: {size: 40
         brokers.groups: 2 to 4: {"effect":"operation","operation":"add_brokers"}
         brokers.storage.size: "20Gi" to "9Gi": {"effect":"refused"}
         brokers.storage.className: "" to fast: {"effect":"nothing"}
-        ["add_brokers"] Some(2520)
+        ["add_brokers"] Some(3480)
         "#);
-        insta::assert_snapshot!(told("", "brokers: {replicasPerGroup: 2}\n"), @r#"
+        insta::assert_snapshot!(told("brokers: {replicasPerGroup: 1}", "brokers: {replicasPerGroup: 2}\n"), @r#"
         brokers.replicasPerGroup: 1 to 2: {"effect":"online"}
         [] None
         "#);
-        insta::assert_snapshot!(told("", "brokers: {replicasPerGroup: 0}\n"), @r#"
+        insta::assert_snapshot!(told("brokers: {replicasPerGroup: 1}", "brokers: {replicasPerGroup: 0}\n"), @r#"
         brokers.replicasPerGroup: 1 to 0: {"effect":"operation","operation":"remove_brokers"}
         ["remove_brokers"] Some(2880)
         "#);

@@ -9,6 +9,8 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use midships_model::condition::word;
 use midships_model::description::{ChartDescription, DescriptionError};
 use midships_model::desired::ANNOTATION;
+use midships_model::pins;
+use midships_model::rocketmq::access_control::{GENERATED_ADMINISTRATOR, GENERATED_APPLICATION};
 use midships_model::rules::text::breaks_yaml;
 use serde_json::{Map, Value, json};
 use snafu::{ResultExt, Snafu, ensure};
@@ -505,6 +507,13 @@ fn context(plan: &ChartInputs<'_>, rules: &[Value]) -> Result<Value, Error> {
         "hasClients": plan.base.schema_at("networkPolicy.clients").is_some(),
         "ownImageGroups": plan.entry.own_image_groups(plan.base),
         "ownImages": own_images(plan),
+        "pinTexts": {
+            "refusal": in_quotes(pins::REFUSAL),
+            "keep": in_quotes(pins::KEEP),
+            "adopt": in_quotes(pins::ADOPT),
+            "standby": in_quotes(&format!("invalid values:\n{}", pins::unstated_standby_version())),
+        },
+        "generatedKeys": { "administrator": GENERATED_ADMINISTRATOR, "application": GENERATED_APPLICATION },
         "desiredAnnotation": ANNOTATION,
         "publishedDefaults": published_defaults(plan),
     });

@@ -2,6 +2,7 @@
 
 use midships_model::condition::{FieldCondition, word};
 use midships_model::description::{ChartDescription, FieldDescription};
+use midships_model::pins;
 use midships_model::rules::{Finding, Rule, containers};
 use serde_json::{Map, Value, json};
 
@@ -79,7 +80,14 @@ pub(crate) fn of(
         .into_iter()
         .map(|(pod, names)| (pod.to_owned(), json!(names)))
         .collect();
+    let pins = pins::of(model.chart).map(|pin| {
+        let when = (!pin.is_checked_in_pod).then(|| terms(base.condition(pin.path)));
+        let before = pin.before().to_string();
+        let about = json!({ "when": when, "before": before, "adoption": pin.adoption, "isCheckedInPod": pin.is_checked_in_pod });
+        (pin.path, about)
+    });
     let data = json!({
+        "pins": pins.collect::<Value>(),
         "rules": described(&rules),
         "advisories": described(advisories),
         "required": required.collect::<Value>(),

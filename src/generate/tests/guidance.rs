@@ -29,7 +29,7 @@ fn every_portal_explains_sizes_and_names_unmaintained_versions() {
     let plan = offering(
         "redis",
         "others: Locked
-exposed: [{path: version, choices: [Redis 7.0, Redis 8.8]}]
+exposed: [{path: version, choices: [Redis 7.0, Redis 7.2]}]
 sizes:
   default: small
   choices:

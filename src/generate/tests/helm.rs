@@ -140,6 +140,17 @@ fn made(chart: &str, program: &str, root: &Path, values: &str, more: &[&str]) ->
     lines.collect::<Vec<_>>().join("\n")
 }
 
+/// Removes what tells a pinned default from the same value set by the user, and the record of the pins for volumes.
+fn without_pin_state(rendered: &str) -> String {
+    let objects = rendered
+        .split("\n---")
+        .filter(|object| !object.contains("-former-default\n"));
+    let state = regex::Regex::new(r#"(?m)^  (defaulted|pins): .*$|networking.k8s.io/v1 NetworkPolicy [a-z-]+-former-default\\n|\\"defaulted\\":\[[^]]*\]"#).unwrap();
+    state
+        .replace_all(&objects.collect::<Vec<_>>().join("\n---"), "")
+        .into_owned()
+}
+
 fn text(bytes: &[u8]) -> String {
     String::from_utf8(bytes.to_vec()).unwrap()
 }

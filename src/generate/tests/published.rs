@@ -85,6 +85,31 @@ fn an_offering_gets_the_hosted_runbook_unless_it_sets_its_own() {
 }
 
 #[test]
+fn the_manual_has_the_version_table_of_the_model() {
+    let redis = redis::version::Version::SUPPORTED
+        .iter()
+        .map(|it| (it.name().to_owned(), it.support()));
+    let rabbitmq =
+        rabbitmq::version::Version::ALL.map(|it| (format!("RabbitMQ {}", it.name()), it.support()));
+    let rows = redis.chain(rabbitmq).map(|(name, it)| {
+        let ended = if it.is_maintained() { "" } else { ", ended" };
+        format!(
+            "| {name} | `{}` | {}{ended} | {} |",
+            it.exact_tag, it.end, it.license
+        )
+    });
+    let table = format!(
+        "| Series | Image tag | Security fixes until | License |\n| --- | --- | --- | --- |\n{}\n\n",
+        rows.collect::<Vec<_>>().join("\n")
+    );
+    let page = include_str!("../../../docs/reference/compatibility.md");
+    assert!(
+        page.contains(&table) && page.contains(midships_model::support::AS_OF),
+        "write this table:\n{table}"
+    );
+}
+
+#[test]
 fn readmes_list_every_version_of_the_model() {
     for chart in midships_generate::charts().unwrap() {
         let versions = match chart.name.as_str() {

@@ -38,11 +38,14 @@ fn probe_version(
     let root = directory.path();
     let generated =
         Path::new(env!("CARGO_MANIFEST_DIR")).join("../../charts/rocketmq/scripts/opening.sh");
+    let shared = fs::read_to_string(generated.with_file_name("asking.sh")).unwrap();
+    let has_socket = &shared[shared.find("has_socket() {").unwrap()..];
     let script = ["/scripts/", "/var/rocketmq/", "/proc/net/", "/proc/1/fd/"]
         .iter()
-        .fold(fs::read_to_string(generated).unwrap(), |text, place| {
-            text.replace(place, "./")
-        });
+        .fold(
+            has_socket.to_owned() + &fs::read_to_string(generated).unwrap(),
+            |text, place| text.replace(place, "./"),
+        );
     let asking =
         format!("own=127.0.0.1:10911; permit() {{ : >\"permitted-$1\"; {takes_commands}; }}\n");
     fs::write(root.join("asking.sh"), asking).unwrap();

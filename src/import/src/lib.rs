@@ -92,6 +92,7 @@ pub fn import(files: &[(String, Vec<u8>)], options: &Options) -> Result<ImportRe
         SourceFormat::CloudPiratesRabbitmq => rabbitmq::cloudpirates::import(&context),
         SourceFormat::RedisConf => redis::plain::import(&context),
     }?;
+    rabbitmq::keep_classic_default(&mut draft);
     table::finish(&deployment.root);
     let intended = protection::IntendedAuthentication::of(&draft);
     repair::remove_unsafe_values(&mut draft, &secrets::InputPasswords::of(&input.documents));

@@ -99,7 +99,7 @@ impl IntendedAuthentication {
     pub(crate) fn of(draft: &ValuesDraft) -> Self {
         Self {
             has_secret: draft.get(SOURCE) == "Secret",
-            has_access_control: draft.get("accessControl.enforced") == true,
+            has_access_control: draft.assigned("accessControl.secretName").is_some(),
         }
     }
 

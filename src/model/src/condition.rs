@@ -134,6 +134,18 @@ pub fn at<'a>(values: &'a Value, path: &str) -> Option<&'a Value> {
         .try_fold(values, |value, step| value.get(step))
 }
 
+/// Sets the value at a dotted path. Any parent that is not a mapping is replaced by one.
+pub fn put(values: &mut Value, path: &str, value: &Value) {
+    let mut place = values;
+    for step in path.split('.') {
+        if !place.is_object() {
+            *place = Value::Object(serde_json::Map::new());
+        }
+        place = &mut place[step];
+    }
+    *place = value.clone();
+}
+
 /// Formats a value as it is written in a condition: strings have no quotes.
 #[must_use]
 pub fn word(value: &Value) -> String {

@@ -17,6 +17,7 @@
 //! | `x-widget` | how a form shows it: `storage-class`, `secret`, `namespace` (pickers) or `yaml` |
 //! | `x-enum-help`, `x-enum-help-zh` | what each choice means |
 //! | `x-recommended` | the value that install forms preselect instead of the default |
+//! | `x-pinned` | the default never changes an existing release, and install forms always submit the field: see [`crate::pins`] |
 //! | `x-since` | the version of the chart that introduced the field |
 //! | `x-deprecated` | the version that will drop the field and the path of its replacement: `{"since", "replacement"}` |
 //! | `x-privileged` | an offering locks the field unless it names it |

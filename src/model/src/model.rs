@@ -232,6 +232,7 @@ fn describe<V: ChartValues>() -> Result<ChartDescription, DescriptionError> {
             choices.collect();
     }
     crate::recovery::mark("", &mut schema);
+    crate::pins::mark(V::CHART, &mut schema);
     ChartDescription::from_schema(V::CHART, schema, defaults)
 }
 

@@ -7,7 +7,7 @@
 use serde_json::{Value, json};
 
 /// The full paths of the fields and groups that an operator may need for a recovery.
-const PLACES: [&str; 32] = [
+const PLACES: [&str; 35] = [
     "allowDataLossOnStop",
     "allowUnsafeStreams",
     "backup.beforeUpgrade",
@@ -27,8 +27,10 @@ const PLACES: [&str; 32] = [
     "featureFlags",
     "hook.deadlineSeconds",
     "hook.resources.limits.memory",
+    "migration.allowSingleCopy",
     "migration.allowTypeChange",
     "migration.ignoreClients",
+    "migration.leavePluginMessages",
     "migration.moveMessages",
     "migration.skipQueues",
     "recovery",
@@ -37,6 +39,7 @@ const PLACES: [&str; 32] = [
     "scaleIn",
     "shards.allowSearchIndexes",
     "shards.discardLostSlots",
+    "spreadOverNodes",
     "stopped",
     "takeover.sourceWrites",
     "topology.allowDefaultQueueTypeChange",

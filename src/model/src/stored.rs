@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use crate::charts;
 use crate::desired::DesiredRelease;
+use crate::pins::{self, Pin};
 use crate::version::numbers;
 
 /// Turns the values of an older chart into those that this chart would store for the same release.
@@ -28,7 +29,9 @@ pub(crate) fn values(desired: &mut DesiredRelease<Value>, key: &dyn Fn(&str) -> 
                 (group.is_object() || group.is_null()).then(|| &mut group[key])
             });
         if let Some(place) = place.filter(|place| place.is_null()) {
-            place.clone_from(changed.get(field.path).unwrap_or(field.default));
+            let pin = pins::of(&desired.chart).find(|pin| pin.path == field.path);
+            let default = pin.map_or_else(|| field.default.clone(), Pin::before);
+            *place = changed.get(field.path).cloned().unwrap_or(default);
         }
     }
 }

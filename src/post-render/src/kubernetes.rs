@@ -72,8 +72,8 @@ pub(crate) struct PathMismatch {
 }
 
 /// Suggests a fix if a deny rule's field path cannot exist in any kind of object that the rule
-/// selects.
-pub(crate) fn correction(field: &FieldPath, selector: &Selector) -> Option<String> {
+/// selects, and says whether that is certain. A later Kubernetes can have a field that this program lacks.
+pub(crate) fn correction(field: &FieldPath, selector: &Selector) -> Option<(String, bool)> {
     let mismatch = match field.start {
         PathRoot::Pod => in_pod(&field.parts),
         PathRoot::Container => in_container(&field.parts),
@@ -83,12 +83,12 @@ pub(crate) fn correction(field: &FieldPath, selector: &Selector) -> Option<Strin
                     .into_iter()
                     .find(|start| first.trim_end_matches('s').eq_ignore_ascii_case(start))
             {
-                return Some(format!("start it with `{meant}`"));
+                return Some((format!("start it with `{meant}`"), true));
             }
             in_object(selector, &field.parts)
         }
     };
-    mismatch.map(|mismatch| mismatch.advice)
+    mismatch.map(|mismatch| (mismatch.advice, mismatch.is_typo))
 }
 
 /// Checks a path that starts at a pod spec.

@@ -43,3 +43,4 @@ pub use policy::{
 };
 pub use schema::schema;
 pub use stream::{DocumentError, PostRenderer, StreamRejection};
+pub use warnings::PolicyMistake;

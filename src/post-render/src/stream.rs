@@ -22,7 +22,8 @@ use crate::edit::{DocumentEditor, Edit, UneditableLayout, apply};
 use crate::lock::ImageLockFile;
 use crate::object::{Object, objects};
 use crate::policy::Policy;
-use crate::{unchecked, warnings};
+use crate::unchecked;
+use crate::warnings::{self, PolicyMistake};
 use midships_yaml::document::{Document, DocumentReader};
 
 /// Applies a [`Policy`] to streams of rendered manifests.
@@ -48,21 +49,23 @@ impl PostRenderer {
         }
     }
 
-    /// Returns a warning, with a fix, for each part of the policy that cannot apply to the stream.
+    /// Returns each part of the policy that cannot apply to the stream, with a fix.
     #[must_use]
-    pub fn warnings(&self, stream: &[u8]) -> Vec<String> {
+    pub fn mistakes(&self, stream: &[u8]) -> Vec<PolicyMistake> {
         if self.has_no_effect() {
-            return vec!["the policy is empty, so nothing is changed or denied".to_owned()];
+            return vec![PolicyMistake::warning(
+                "the policy is empty, so nothing is changed or denied".to_owned(),
+            )];
         }
         let mut found = warnings::of(&self.policy, self.namespace.is_some(), stream);
         if !self.policy.deny.is_empty()
             && let Ok(text) = std::str::from_utf8(stream)
         {
-            found.extend(unchecked::of(
-                &self.policy,
-                self.namespace.as_deref(),
-                chunks(text),
-            ));
+            found.extend(
+                unchecked::of(&self.policy, self.namespace.as_deref(), chunks(text))
+                    .into_iter()
+                    .map(PolicyMistake::warning),
+            );
         }
         found
     }

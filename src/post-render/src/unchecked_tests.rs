@@ -6,7 +6,11 @@ fn warnings(rule: &str, stream: &str) -> Vec<String> {
     let policy = Policy::read(&format!("deny: [{{name: a, {rule}}}]")).unwrap();
     let renderer = PostRenderer::new(policy, None, None);
     assert!(renderer.render(stream.into()).is_ok(), "{stream}");
-    renderer.warnings(stream.as_bytes())
+    renderer
+        .mistakes(stream.as_bytes())
+        .into_iter()
+        .map(|it| it.message)
+        .collect()
 }
 
 #[test]

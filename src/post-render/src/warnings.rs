@@ -1,4 +1,4 @@
-//! Warns about the parts of a policy that can never apply, which would otherwise go unnoticed.
+//! Finds the parts of a policy that can never apply, which would otherwise go unnoticed.
 
 use std::collections::BTreeSet;
 
@@ -42,9 +42,27 @@ const WITHOUT_PODS: [&str; 17] = [
 
 const NO_REGEX: &str = "patterns are not regular expressions; use `*` for any text, and one list item for each alternative";
 
-/// One message for each entry of the policy that selects or checks nothing.
-pub(crate) fn of(policy: &Policy, has_namespace: bool, stream: &[u8]) -> Vec<String> {
-    let mut warnings = Vec::new();
+/// A part of a policy that selects or checks nothing.
+#[derive(Debug)]
+pub struct PolicyMistake {
+    /// The policy entry, the problem and its fix.
+    pub message: String,
+    /// Whether it certainly keeps a deny rule from working, so that a forbidden object could pass.
+    pub is_fatal: bool,
+}
+
+impl PolicyMistake {
+    pub(crate) fn warning(message: String) -> Self {
+        Self {
+            message,
+            is_fatal: false,
+        }
+    }
+}
+
+/// One mistake for each entry of the policy that selects or checks nothing.
+pub(crate) fn of(policy: &Policy, has_namespace: bool, stream: &[u8]) -> Vec<PolicyMistake> {
+    let mut mistakes = Vec::new();
     let selectors = selectors(policy);
     let text = if selectors
         .iter()
@@ -69,16 +87,24 @@ pub(crate) fn of(policy: &Policy, has_namespace: bool, stream: &[u8]) -> Vec<Str
             .into_iter()
             .flatten()
             .chain(selector.labels.values());
+        let mut add = |problem: String, is_certain: bool| {
+            mistakes.push(PolicyMistake {
+                message: format!("{entry}: {problem}"),
+                is_fatal: is_certain && entry.starts_with("`deny`"),
+            });
+        };
         for pattern in patterns.filter(|pattern| is_regex(pattern)) {
-            warnings.push(format!(
-                "{entry}: the pattern `{pattern}` selects nothing; {NO_REGEX}"
-            ));
+            add(
+                format!("the pattern `{pattern}` selects nothing; {NO_REGEX}"),
+                true,
+            );
         }
         for pattern in &selector.kinds {
-            if let Some(problem) = wrong_kind(pattern, &kinds) {
-                warnings.push(format!(
-                    "{entry}: the kind `{pattern}` selects nothing; {problem}"
-                ));
+            if let Some((problem, is_certain)) = wrong_kind(pattern, &kinds) {
+                add(
+                    format!("the kind `{pattern}` selects nothing; {problem}"),
+                    is_certain,
+                );
             }
         }
         for pattern in selector
@@ -86,32 +112,42 @@ pub(crate) fn of(policy: &Policy, has_namespace: bool, stream: &[u8]) -> Vec<Str
             .iter()
             .filter(|pattern| *pattern != "v1" && !pattern.contains(['/', '*']))
         {
-            warnings.push(format!("{entry}: the API version `{pattern}` selects nothing; write `{pattern}/*` for a group"));
+            add(
+                format!(
+                    "the API version `{pattern}` selects nothing; write `{pattern}/*` for a group"
+                ),
+                true,
+            );
         }
         if !selector.namespaces.is_empty() && !has_namespace {
-            warnings.push(format!("{entry}: `namespaces` skips objects without a namespace; pass --namespace or set HELM_NAMESPACE"));
+            add("`namespaces` skips objects without a namespace; pass --namespace or set HELM_NAMESPACE".to_owned(), false);
         }
     }
     for rule in &policy.deny {
-        warnings.extend(
-            of_checks(rule, &policy.images.mirrors)
-                .into_iter()
-                .map(|problem| format!("`deny`, rule `{}`: {problem}", rule.name)),
-        );
+        let problems = of_checks(rule, &policy.images.mirrors).into_iter();
+        mistakes.extend(problems.map(|(problem, is_fatal)| PolicyMistake {
+            message: format!("`deny`, rule `{}`: {problem}", rule.name),
+            is_fatal,
+        }));
     }
-    warnings
+    mistakes
 }
 
-/// Returns one message for each check of a rule that can never match.
-fn of_checks(rule: &DenyRule, mirrors: &[Mirror]) -> Vec<String> {
-    let mut problems = Vec::new();
+/// Returns one message for each check of a rule that can never match, and whether that is certain.
+fn of_checks(rule: &DenyRule, mirrors: &[Mirror]) -> Vec<(String, bool)> {
+    let (mut problems, mut paths) = (Vec::new(), Vec::new());
     if checks_absent_pods(rule) {
         problems.push("it checks pods, but the selected kinds have none; select workloads, or remove `match.kinds`".to_owned());
     }
     for check in rule.forbidden.iter().chain(&rule.required) {
         let fix = FieldPath::read(&check.path)
             .and_then(|field| crate::kubernetes::correction(&field, &rule.selector));
-        problems.extend(fix.map(|fix| format!("the path `{}` finds nothing; {fix}", check.path)));
+        paths.extend(fix.map(|(fix, is_typo)| {
+            (
+                format!("the path `{}` finds nothing; {fix}", check.path),
+                is_typo,
+            )
+        }));
     }
     for pattern in rule.images.allowed.iter().chain(&rule.images.forbidden) {
         let fix = if is_regex(pattern) {
@@ -130,7 +166,8 @@ fn of_checks(rule: &DenyRule, mirrors: &[Mirror]) -> Vec<String> {
             problems.push(format!("the image pattern `{pattern}` misses mirrored images, because rules see the rewritten name; add `{fix}`"));
         }
     }
-    problems
+    paths.extend(problems.into_iter().map(|problem| (problem, true)));
+    paths
 }
 
 /// Rewrites a valid image pattern to the name that its images have after mirroring. A pattern for a
@@ -208,10 +245,10 @@ pub(crate) fn has_custom_kind(text: &str) -> bool {
 }
 
 /// Suggests a fix for a selector's kind pattern that is a regular expression, misspelled, in the wrong letter case or
-/// in the plural.
-fn wrong_kind(pattern: &str, kinds: &BTreeSet<&str>) -> Option<String> {
+/// in the plural, and says whether the mistake is certain. A similar name can be a kind of its own, as `PodMonitoring` is beside `PodMonitor`.
+fn wrong_kind(pattern: &str, kinds: &BTreeSet<&str>) -> Option<(String, bool)> {
     if is_regex(pattern) || pattern.contains(".*") {
-        return Some(NO_REGEX.to_owned());
+        return Some((NO_REGEX.to_owned(), true));
     }
     if kinds.iter().any(|kind| matches(pattern, kind)) {
         return None;
@@ -222,11 +259,24 @@ fn wrong_kind(pattern: &str, kinds: &BTreeSet<&str>) -> Option<String> {
             .iter()
             .any(|kind| matches(&lower, kind))
     });
+    let is_lower = pattern.starts_with(char::is_lowercase);
     match alike.or_else(|| nearest(pattern, kinds.iter().copied())) {
-        Some(kind) => Some(format!("write `{kind}`")),
-        None => pattern
-            .starts_with(char::is_lowercase)
-            .then(|| "write it as in the `kind` field of a manifest, with its capitals".to_owned()),
+        Some(kind) => {
+            let is_slip = (pattern.len() > 4 && strsim::osa_distance(pattern, kind) == 1)
+                || pattern
+                    .strip_suffix("ies")
+                    .is_some_and(|stem| kind.strip_suffix('y') == Some(stem));
+            Some((
+                format!("write `{kind}`"),
+                alike.is_some() || is_lower || is_slip,
+            ))
+        }
+        None => is_lower.then(|| {
+            (
+                "write it as in the `kind` field of a manifest, with its capitals".to_owned(),
+                true,
+            )
+        }),
     }
 }
 
@@ -250,7 +300,45 @@ mod tests {
 
     fn warnings(policy: &str) -> Vec<String> {
         let stream = br#"{"apiVersion": "example.org/v1", "kind": "ServiceMonitor"}"#;
-        of(&Policy::read(policy).unwrap(), false, stream)
+        let mistakes = of(&Policy::read(policy).unwrap(), false, stream);
+        mistakes.into_iter().map(|it| it.message).collect()
+    }
+
+    #[test]
+    fn only_a_deny_rule_that_certainly_fails_is_fatal() {
+        for (policy, is_fatal) in [
+            (
+                "deny: [{name: a, match: {kinds: [clusterrolebinding]}}]",
+                true,
+            ),
+            (
+                "deny: [{name: a, match: {kinds: [ClusterRoleBindng]}}]",
+                true,
+            ),
+            ("deny: [{name: a, match: {names: ['^a.*$']}}]", true),
+            ("deny: [{name: a, match: {kinds: [Scret]}}]", true),
+            ("deny: [{name: a, match: {kinds: [NetworkPolicies]}}]", true),
+            (
+                "deny: [{name: a, forbidden: [{path: pod.fieldOfALaterKubernetes}]}]",
+                false,
+            ),
+            ("deny: [{name: a, match: {apiVersions: [apps]}}]", true),
+            (
+                "deny: [{name: a, forbidden: [{path: container.securityContext.priviledged}]}]",
+                true,
+            ),
+            ("deny: [{name: a, images: {forbidden: [':latest']}}]", true),
+            ("deny: [{name: a, match: {kinds: [CronTab]}}]", false),
+            (
+                "deny: [{name: a, match: {kinds: [ServiceEntry, DeploymentConfig, PodTemplateSet]}}]",
+                false,
+            ),
+            ("deny: [{name: a, match: {namespaces: [b]}}]", false),
+            ("keep: [{kinds: [secret]}]", false),
+        ] {
+            let mistakes = of(&Policy::read(policy).unwrap(), false, b"");
+            assert_eq!(mistakes.iter().any(|it| it.is_fatal), is_fatal, "{policy}");
+        }
     }
 
     #[test]

@@ -10,6 +10,8 @@ use midships_client_rabbitmq::portability::{self, default_queue_type};
 use midships_client_rabbitmq::{Client, Error};
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
+use midships_model::rabbitmq::Values;
+use midships_model::rabbitmq::topology::DEFAULT_VHOST;
 use serde_json::Value;
 
 use crate::block_on;
@@ -39,11 +41,10 @@ pub struct RabbitmqDefinitionsClient {
 }
 
 impl RabbitmqDefinitionsClient {
-    /// Wraps the release so that a restore also grants the administrator `name` access to the
-    /// restored virtual hosts.
+    /// Backs up and restores the release that has these values.
     #[must_use]
-    pub fn with_administrator(self, name: String) -> impl MetadataBackupProvider {
-        RabbitmqWithAdministrator(self, name)
+    pub fn with_values(self, values: Values) -> impl MetadataBackupProvider {
+        RabbitmqBackupProvider(self, values)
     }
 
     /// Exports the definitions from the first node that responds. Returns that node's address and
@@ -63,18 +64,12 @@ impl RabbitmqDefinitionsClient {
         ))
     }
 
-    async fn restore(
-        &self,
-        documents: &[MetadataFile],
-        administrator: Option<&str>,
-    ) -> Result<String> {
+    async fn restore(&self, documents: &[MetadataFile], values: &Values) -> Result<String> {
         let json = portability::with_vhosts(&document::single(documents)?.content);
         let mut missing = parse(&json)?;
         check_format(&missing)?;
         portability::pin_queue_types(&mut missing.sections);
-        if let Some(name) = administrator {
-            missing.grant(name);
-        }
+        missing.grant(&values.authentication.username);
         let total = count(&missing);
         let (address, existing) = self.definitions().await?;
         let failed = |error: Error| {
@@ -86,7 +81,8 @@ impl RabbitmqDefinitionsClient {
             };
             Problem::new(address, why, remedy)
         };
-        let own = parse(existing.as_bytes())?;
+        let mut own = parse(existing.as_bytes())?;
+        yield_default_vhost(&missing, &mut own, values);
         let version = text(&own.sections, "rabbit_version");
         let mut skipped = portability::remove_obsolete_keys(&mut missing.sections, version);
         let conflicts = conflicts(&missing, &own);
@@ -104,6 +100,12 @@ impl RabbitmqDefinitionsClient {
             .get(address, &["overview"], &[])
             .await
             .map_err(failed)?;
+        if values.restore.links != Some(true) {
+            skipped.extend(remove_links(
+                &mut missing,
+                "declare it in topology, or restore into a new release with restore.links=true",
+            ));
+        }
         check_target(&missing.sections, &overview, &self.plugins)?;
         let created = count(&missing);
         client.import(address, missing).await.map_err(failed)?;
@@ -113,9 +115,11 @@ impl RabbitmqDefinitionsClient {
     }
 }
 
-impl MetadataBackupProvider for RabbitmqDefinitionsClient {
+struct RabbitmqBackupProvider(RabbitmqDefinitionsClient, Values);
+
+impl MetadataBackupProvider for RabbitmqBackupProvider {
     fn export(&self) -> Result<MetadataExport> {
-        let (_, json) = block_on(self.definitions())?;
+        let (_, json) = block_on(self.0.definitions())?;
         let edit = |file: &mut File<'_>| {
             remove_internal(&mut file.sections);
             (
@@ -136,19 +140,7 @@ impl MetadataBackupProvider for RabbitmqDefinitionsClient {
     }
 
     fn import(&self, documents: &[MetadataFile]) -> Result<String> {
-        block_on(self.restore(documents, None))
-    }
-}
-
-struct RabbitmqWithAdministrator(RabbitmqDefinitionsClient, String);
-
-impl MetadataBackupProvider for RabbitmqWithAdministrator {
-    fn export(&self) -> Result<MetadataExport> {
-        self.0.export()
-    }
-
-    fn import(&self, documents: &[MetadataFile]) -> Result<String> {
-        block_on(self.0.restore(documents, Some(&self.1)))
+        block_on(self.0.restore(documents, &self.1))
     }
 }
 
@@ -224,6 +216,73 @@ pub(crate) fn remove_existing(file: &mut File<'_>, existing: &File<'_>) {
         .retain(|binding| !known.contains(&identity(export::fields(binding))));
 }
 
+/// Removes and describes the shovels and federation upstreams. A copy would consume or duplicate the messages that the original handles.
+pub(crate) fn remove_links(file: &mut File<'_>, advice: &str) -> Vec<String> {
+    let links = file.remove("parameters", |one| {
+        !matches!(text(one, "component"), "operator_policy" | "vhost-limits")
+    });
+    let describe = |one: &Value| {
+        format!(
+            "{} {} in vhost {}; {advice}",
+            text(one, "component"),
+            one["name"],
+            one["vhost"]
+        )
+    };
+    links.iter().map(describe).collect()
+}
+
+/// Whether `/` takes the default queue type of a source whose clients rely on theirs. The values must state none, and declare all the
+/// `queues` that `/` has.
+pub(crate) fn adopts_queue_type<'a>(
+    values: &Values,
+    mut queues: impl Iterator<Item = &'a str>,
+) -> bool {
+    let topology = &values.topology;
+    !values
+        .tuning
+        .configuration
+        .contains_key("default_queue_type")
+        && topology.vhosts.iter().all(|it| it.name != DEFAULT_VHOST)
+        && queues.all(|name| {
+            topology
+                .queues
+                .iter()
+                .any(|it| it.vhost == DEFAULT_VHOST && it.name == name)
+        })
+}
+
+/// Takes `/` out of the `existing` definitions if it adopts the type of the file's queues, so that the import overwrites it.
+pub(crate) fn yield_default_vhost(file: &File<'_>, existing: &mut File<'_>, values: &Values) {
+    let is_default = |queue: &&Value| queue["vhost"] == DEFAULT_VHOST;
+    let source = file
+        .entries("vhosts")
+        .iter()
+        .find(|it| it["name"] == DEFAULT_VHOST);
+    let own = existing.entries("queues").iter().filter(is_default);
+    // Clients that state no type need the new default for the queues that the user has declared with another type.
+    let is_retyped = |queue: &Value| {
+        let mut originals = file.entries("queues").iter().filter(is_default);
+        originals.any(|it| {
+            it["name"] == queue["name"]
+                && portability::queue_type(it).unwrap_or("classic")
+                    != portability::queue_type(queue).unwrap_or("classic")
+        })
+    };
+    if let Some(kind) = source.map(default_queue_type)
+        && !own.clone().any(is_retyped)
+        && file
+            .entries("queues")
+            .iter()
+            .any(|queue| is_default(&queue))
+        && adopts_queue_type(values, own.map(|queue| text(queue, "name")))
+    {
+        existing.remove("vhosts", |own| {
+            own["name"] == DEFAULT_VHOST && default_queue_type(own) != kind
+        });
+    }
+}
+
 /// Describes the target's settings that change how imported queues behave.
 pub(crate) fn conflicts(file: &File<'_>, existing: &File<'_>) -> Vec<String> {
     let mut found = Vec::new();
@@ -241,7 +300,13 @@ pub(crate) fn conflicts(file: &File<'_>, existing: &File<'_>) -> Vec<String> {
         }
     }
     let is_for_queues = |policy: &&Value| policy["apply-to"] != "exchanges";
-    for own in existing.entries("policies").iter().filter(is_for_queues) {
+    let is_users = |policy: &&Value| !text(policy, "name").starts_with("midships-");
+    for own in existing
+        .entries("policies")
+        .iter()
+        .filter(is_for_queues)
+        .filter(is_users)
+    {
         let imported = file.entries("policies").iter().filter(is_for_queues);
         let rivals: Vec<_> = imported
             .filter(|one| one["vhost"] == own["vhost"])
@@ -335,6 +400,60 @@ mod tests {
             json!(backup),
             json!({"users": [{"name": "app"}], "bindings": [binding("b")]})
         );
+    }
+
+    #[test]
+    fn only_an_unused_and_undeclared_default_vhost_adopts_the_type_of_the_source() {
+        let file = |kind: &str, queues: &[&str]| {
+            let queues: Vec<_> = queues
+                .iter()
+                .map(|name| json!({"vhost": "/", "name": name}))
+                .collect();
+            json!({"vhosts": [{"name": "/", "default_queue_type": kind}], "queues": queues})
+                .to_string()
+        };
+        for (theirs, ours, vhosts, adopts) in [
+            (&["old"][..], &[][..], json!([]), true),
+            (&["old"], &["declared"], json!([]), true),
+            (&["old"], &["of-a-client"], json!([]), false),
+            (&["old"], &[], json!([{"name": "/"}]), false),
+            (&[], &[], json!([]), false),
+        ] {
+            let mut values = Values::default();
+            values.topology.vhosts = serde_json::from_value(vhosts).unwrap();
+            values.topology.queues = serde_json::from_value(json!([{"name": "declared"}])).unwrap();
+            let (source, target) = (file("classic", theirs), file("quorum", ours));
+            let [mut source, mut target] =
+                [&source, &target].map(|it| parse(it.as_bytes()).unwrap());
+            yield_default_vhost(&source, &mut target, &values);
+            assert_eq!(
+                conflicts(&source, &target).is_empty(),
+                adopts,
+                "{theirs:?} {ours:?}"
+            );
+            remove_existing(&mut source, &target);
+            assert_eq!(source.entries("vhosts").len(), usize::from(adopts));
+        }
+    }
+
+    #[test]
+    fn links_are_removed_and_limits_stay() {
+        let components = [
+            "shovel",
+            "federation-upstream",
+            "operator_policy",
+            "vhost-limits",
+        ];
+        let backup =
+            json!({"parameters": components.map(|it| json!({"component": it}))}).to_string();
+        let mut backup = parse(backup.as_bytes()).unwrap();
+        assert_eq!(remove_links(&mut backup, "").len(), 2);
+        let kept: Vec<_> = backup
+            .entries("parameters")
+            .iter()
+            .map(|it| text(it, "component"))
+            .collect();
+        assert_eq!(kept, components[2..]);
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Restores RDB files in two passes. The first validates everything and changes no data; the second writes and can be resumed.
 
 mod aof;
+mod coverage;
 mod dry_run;
 mod inspection;
 mod large;
@@ -97,6 +98,8 @@ impl RestoreCheckpoint {
 pub struct RestoreOptions<'a> {
     /// Write even if the source does not seem to fit.
     pub skip_memory_check: bool,
+    /// Write even if plain files seem to lack a shard.
+    pub allow_missing_slots: bool,
     /// Whether the files are newer snapshots of the same source as in an interrupted restore. If
     /// so, the keys that the interrupted restore wrote do not count as existing data.
     pub is_retaken: bool,
@@ -229,6 +232,8 @@ impl Restore<'_> {
         if is_partial {
             inspection.functions.clear();
             inspection.require_keys(options.keys)?;
+        } else if !options.allow_missing_slots {
+            coverage::require_all_shards(inspection.files.iter().map(|file| &file.used_slots))?;
         }
         dry_run::functions(&target, &inspection.functions)?;
         // Discard the checkpoint if the files differ from those of the interrupted run, unless they

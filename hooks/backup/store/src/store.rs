@@ -321,6 +321,23 @@ impl Store {
         }
     }
 
+    /// Writes, lists, reads and deletes a small file, as backups do. A locked bucket refuses the deletion, so that failure is only
+    /// returned as a warning.
+    ///
+    /// # Errors
+    /// When a backup could not be stored or read.
+    pub fn probe(&self) -> Result<Option<Problem>> {
+        let name = format!("probe-{}", jiff::Timestamp::now().as_millisecond());
+        self.put(&name, name.clone().into_bytes())?;
+        let read = self.entries().and_then(|_| {
+            let mut content = String::new();
+            let read = self.open(&name)?.read_to_string(&mut content);
+            read.map_err(|error| self.problem(&name, &error))
+        });
+        let deleted = self.delete(&name);
+        read.map(|_| deleted.err())
+    }
+
     /// Deletes this directory with its content.
     pub(crate) fn delete_all(&self) -> Result<()> {
         match &self.volume {

@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 
 use futures::future::BoxFuture;
+use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1 as apps;
 use k8s_openapi::api::core::v1 as core;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::DeleteParams;
 use midships_engine::step::RequestFailure;
 use midships_engine::world::CommandFault;
-use secrecy::{ExposeSecret, SecretString};
 use serde_json::json;
 
 use crate::client::{Client, TIMEOUT};
@@ -173,7 +173,7 @@ impl Client {
         }
     }
 
-    /// Creates a Secret with one key for a release, unless the name is taken. Returns whether it
+    /// Creates a Secret for a release, unless the name is taken. Returns whether it
     /// was created.
     ///
     /// # Errors
@@ -181,8 +181,7 @@ impl Client {
     pub async fn create_secret(
         &self,
         name: &str,
-        key: &str,
-        value: &SecretString,
+        data: BTreeMap<String, ByteString>,
         cluster: &str,
     ) -> Result<bool> {
         let secret = core::Secret {
@@ -191,7 +190,7 @@ impl Client {
                 labels: Some([(CLUSTER_LABEL.to_owned(), cluster.to_owned())].into()),
                 ..ObjectMeta::default()
             },
-            string_data: Some([(key.to_owned(), value.expose_secret().to_owned())].into()),
+            data: Some(data),
             ..core::Secret::default()
         };
         let secrets = self.resources().about(format!("Secret {name}"));

@@ -93,6 +93,9 @@ impl PodStartProblem {
                 "create the ServiceAccount, correct serviceAccount.name, or set serviceAccount.create to true"
             }
             "FailedCreate" => "change the values or the admission policy that rejects the pod",
+            "Unschedulable" if self.message.contains("topology spread") => {
+                "give a node with fewer copies room for it. If its volume is local, move it with `rebuild`, or set spreadOverNodes to false"
+            }
             "Unschedulable" if self.is_about_volume_node() => {
                 "its volume is on a node that it cannot use; restore that node, or run `doctor` if the node is gone"
             }

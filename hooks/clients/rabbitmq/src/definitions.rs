@@ -12,6 +12,18 @@ use crate::{Client, Error, INTERNAL_USER};
 
 const UPSTREAM: &str = "federation-upstream";
 const SHOVEL: &str = "shovel";
+const OPERATOR_POLICY: &str = "operator_policy";
+const DELIVERY_POLICY: &str = "midships-no-delivery-limit";
+
+/// The priority of the policies that midships adds. It is below any that the values can declare.
+pub const LOWEST_PRIORITY: i32 = -1_000_001;
+
+/// The fields of a [`DefinitionId::DeliveryPolicy`]. RabbitMQ merges an operator policy with a queue's policy and arguments, and
+/// prefers their limit to -1. An ordinary policy would be displaced by any other.
+#[must_use]
+pub fn no_delivery_limit() -> Value {
+    json!({"value": {"pattern": "", "apply-to": "quorum_queues", "priority": LOWEST_PRIORITY, "definition": {"delivery-limit": -1}}})
+}
 
 /// The name prefix of the shovels and exchanges that midships creates to migrate messages from
 /// another RabbitMQ cluster.
@@ -26,6 +38,8 @@ pub enum DefinitionId {
     Parameter(String),
     /// A virtual host, by name.
     Vhost(String),
+    /// The operator policy that lifts the default delivery limit in a virtual host.
+    DeliveryPolicy(String),
     /// A user, by name.
     User(String),
     /// A user's permissions, by virtual host and user name.
@@ -95,6 +109,7 @@ impl DefinitionId {
             "permissions" => Self::Permission(vhost, text(fields, "user")),
             "parameters" if fields["component"] == UPSTREAM => Self::Upstream(vhost, name),
             "parameters" if fields["component"] == SHOVEL => Self::Shovel(vhost, name),
+            "parameters" if name == DELIVERY_POLICY => Self::DeliveryPolicy(vhost),
             "topic_permissions" => {
                 Self::TopicPermission(vhost, text(fields, "user"), text(fields, "exchange"))
             }
@@ -122,6 +137,9 @@ impl DefinitionId {
         match self {
             Self::Parameter(name) => vec!["global-parameters", name],
             Self::Vhost(name) => vec!["vhosts", name],
+            Self::DeliveryPolicy(vhost) => {
+                vec!["parameters", OPERATOR_POLICY, vhost, DELIVERY_POLICY]
+            }
             Self::User(name) => vec!["users", name],
             Self::Permission(vhost, user) => vec!["permissions", vhost, user],
             Self::Upstream(vhost, name) => vec!["parameters", UPSTREAM, vhost, name],
@@ -150,6 +168,7 @@ impl fmt::Display for DefinitionId {
         let (kind, vhost, name) = match self {
             Self::Parameter(name) => return write!(formatter, "global parameter {name:?}"),
             Self::Vhost(name) => return write!(formatter, "vhost {name:?}"),
+            Self::DeliveryPolicy(vhost) => ("operator policy", vhost, &DELIVERY_POLICY.to_owned()),
             Self::User(name) => return write!(formatter, "user {name:?}"),
             Self::Permission(vhost, user) => ("permissions of user", vhost, user),
             Self::Upstream(vhost, name) => ("federation upstream", vhost, name),
@@ -197,6 +216,7 @@ pub fn remove_internal(export: &mut Value) {
             Some(DefinitionId::Shovel(_, name) | DefinitionId::Exchange(_, name)) => {
                 !name.starts_with(MIGRATION_PREFIX)
             }
+            Some(DefinitionId::DeliveryPolicy(_)) => false,
             Some(DefinitionId::Parameter(name)) => {
                 !name.starts_with("midships-")
                     && name != "internal_cluster_id"
@@ -221,6 +241,18 @@ impl Client {
         let exchanges: Value = self.get(address, &["exchanges"], &query).await?;
         export.insert("exchanges".to_owned(), exchanges);
         Ok(index(Value::Object(export)))
+    }
+
+    /// Whether the cluster was created without a default delivery limit.
+    ///
+    /// # Errors
+    /// When the request fails.
+    pub async fn lifts_delivery_limit(&self, address: &str) -> Result<bool, Error> {
+        let id = DefinitionId::DeliveryPolicy("/".to_owned());
+        match self.get::<Value>(address, &id.path(), &[]).await {
+            Err(error) if error.status() == Some(404) => Ok(false),
+            found => found.map(|_| true),
+        }
     }
 
     /// Creates or updates a definition. The fields of a binding may be null.

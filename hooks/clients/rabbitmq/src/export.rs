@@ -9,7 +9,7 @@ use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value, json};
 
 use crate::client::send;
-use crate::definitions::{DefinitionId, remove_internal};
+use crate::definitions::{DefinitionId, no_delivery_limit, remove_internal};
 use crate::{Client, Error, passwords, portability};
 
 /// The maximum numbers of queues and bindings per import request. Imports are batched because the
@@ -270,6 +270,16 @@ impl Client {
         let shovels = export.remove("parameters", |entry| entry["component"] == "shovel");
         let path = &["definitions"];
         self.post(address, path, &export.sections).await?;
+        if self.lifts_delivery_limit(address).await? {
+            for name in export
+                .entries("vhosts")
+                .iter()
+                .filter_map(|it| it["name"].as_str())
+            {
+                let id = DefinitionId::DeliveryPolicy(name.to_owned());
+                self.declare(address, &id, &no_delivery_limit()).await?;
+            }
+        }
         for batch in queues.chunks(QUEUES) {
             self.post(address, path, &json!({"queues": batch})).await?;
         }

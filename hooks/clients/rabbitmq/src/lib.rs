@@ -1,4 +1,4 @@
-//! A client for the RabbitMQ management API, versions 3.13 to 4.3.
+//! A client for the RabbitMQ management API, versions 3.13 to 4.4.
 //!
 //! [`Client`] sends every request, and fails with [`Error`]. It reports cluster members as [`Node`]
 //! and queues as [`Queue`]. Start with the methods of [`Client`]. Then read [`definitions`], which

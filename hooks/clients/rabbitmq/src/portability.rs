@@ -63,9 +63,31 @@ pub fn default_queue_type(vhost: &Value) -> &str {
         .unwrap_or("classic")
 }
 
+/// Gives the file's entry for `/` the default queue type that it has among the cluster's `vhosts`, unless the entry states one.
+pub fn keep_default_queue_type(sections: &mut Value, vhosts: &Value) {
+    let own = vhosts
+        .as_array()
+        .into_iter()
+        .flatten()
+        .find(|it| it["name"] == "/");
+    for (entry, own) in entries(sections, "vhosts")
+        .filter(|it| it["name"] == "/")
+        .zip(own)
+    {
+        if entry["default_queue_type"].is_null()
+            && entry["metadata"]["default_queue_type"].is_null()
+        {
+            if !entry["metadata"].is_object() {
+                entry["metadata"] = json!({});
+            }
+            entry["metadata"]["default_queue_type"] = default_queue_type(own).into();
+        }
+    }
+}
+
 /// Whether the file was exported by a server, which records its version in it.
 #[must_use]
-pub(crate) fn is_export(sections: &Value) -> bool {
+pub fn is_export(sections: &Value) -> bool {
     sections["rabbit_version"].is_string() || sections["rabbitmq_version"].is_string()
 }
 
@@ -86,16 +108,25 @@ pub fn pin_queue_types(sections: &mut Value) {
         let inherited = defaults
             .get(&queue["vhost"].to_string())
             .filter(|_| inherits && queue["durable"] != false && queue["auto_delete"] != true);
-        let kind = [&queue["arguments"]["x-queue-type"], &queue["type"]]
-            .into_iter()
-            .filter_map(Value::as_str)
-            .find(|kind| *kind != "undefined");
-        let kind = json!(kind.or(inherited.map(String::as_str)).unwrap_or("classic"));
+        let kind = json!(
+            queue_type(queue)
+                .or(inherited.map(String::as_str))
+                .unwrap_or("classic")
+        );
         if !queue["arguments"].is_object() {
             queue["arguments"] = json!({});
         }
         queue["arguments"]["x-queue-type"] = kind;
     }
+}
+
+/// The type that a queue's definition states.
+#[must_use]
+pub fn queue_type(queue: &Value) -> Option<&str> {
+    [&queue["arguments"]["x-queue-type"], &queue["type"]]
+        .into_iter()
+        .filter_map(Value::as_str)
+        .find(|kind| *kind != "undefined")
 }
 
 /// Whether a version permits transient queues and `queue-master-locator` by default.
@@ -229,6 +260,24 @@ mod tests {
                 .map(|queue| queue["arguments"]["x-queue-type"].take())
                 .collect();
             assert_eq!(types, [inherited, "classic", "stream", "classic"]);
+        }
+    }
+
+    #[test]
+    fn a_file_that_only_names_the_default_vhost_keeps_its_queue_type() {
+        let own = json!([{"name": "a"}, {"name": "/", "default_queue_type": "quorum"}]);
+        for (entry, expected) in [
+            (json!({"name": "/"}), "quorum"),
+            (json!({"name": "/", "metadata": []}), "quorum"),
+            (
+                json!({"name": "/", "default_queue_type": "classic"}),
+                "classic",
+            ),
+            (json!({"name": "b"}), "classic"),
+        ] {
+            let mut file = json!({"vhosts": [entry]});
+            keep_default_queue_type(&mut file, &own);
+            assert_eq!(default_queue_type(&file["vhosts"][0]), expected);
         }
     }
 

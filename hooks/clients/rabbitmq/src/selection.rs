@@ -19,7 +19,9 @@ fn section(id: &DefinitionId) -> &'static str {
         DefinitionId::User(_) => "users",
         DefinitionId::Permission(..) => "permissions",
         DefinitionId::TopicPermission(..) => "topic_permissions",
-        DefinitionId::Upstream(..) | DefinitionId::Shovel(..) => "parameters",
+        DefinitionId::Upstream(..) | DefinitionId::Shovel(..) | DefinitionId::DeliveryPolicy(_) => {
+            "parameters"
+        }
         DefinitionId::Policy(..) => "policies",
         DefinitionId::Exchange(..) => "exchanges",
         DefinitionId::Queue(..) => "queues",

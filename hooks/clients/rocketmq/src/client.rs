@@ -9,8 +9,10 @@ use std::sync::{Mutex, PoisonError};
 use std::task::{Context, Waker};
 use std::time::Duration;
 
+use crate::credentials;
 use rustls::pki_types::CertificateDer;
 use snafu::{ResultExt, Snafu, ensure};
+use std::collections::BTreeSet;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
@@ -185,6 +187,8 @@ pub struct Client {
     opaque: AtomicI32,
     /// The credentials that sign requests to brokers, or `None` if ACL is disabled.
     credentials: Option<Credentials>,
+    /// The credentials for the brokers that reject `credentials`, and the addresses of those that have.
+    alternative: Option<(Credentials, Mutex<BTreeSet<String>>)>,
     /// The TLS settings, or `None` for plaintext.
     encryption: Option<TlsSettings>,
     /// The pool of idle connections, or `None` if each call opens its own connection.
@@ -199,6 +203,7 @@ impl Client {
             timeouts,
             opaque: AtomicI32::new(1),
             credentials: None,
+            alternative: None,
             encryption: None,
             waiting: None,
         }
@@ -229,6 +234,15 @@ impl Client {
         Self {
             waiting: Some(Mutex::default()),
             ..Self::new(timeouts)
+        }
+    }
+
+    /// Sets the credentials of a second administrator, for work that spans two clusters.
+    #[must_use]
+    pub fn or_signing_with(self, alternative: Option<Credentials>) -> Self {
+        Self {
+            alternative: alternative.map(|credentials| (credentials, Mutex::default())),
+            ..self
         }
     }
 
@@ -394,8 +408,39 @@ impl Client {
             })
     }
 
-    /// Sends a frame and returns the raw response frame.
+    /// Sends a frame and returns the raw response frame. A broker executes nothing of a request that it rejects, so such a request
+    /// is repeated with the alternative credentials.
     async fn exchange_frame(
+        &self,
+        address: &str,
+        request: &Frame,
+        words: &str,
+    ) -> Result<Vec<u8>, CallError> {
+        let Some((alternative, known)) = self
+            .alternative
+            .as_ref()
+            .filter(|_| credentials::is_signed(request))
+        else {
+            return self.exchange_as_signed(address, request, words).await;
+        };
+        let known = || known.lock().unwrap_or_else(PoisonError::into_inner);
+        if !known().contains(address) {
+            let response = self.exchange_as_signed(address, request, words).await?;
+            if !Frame::from_bytes(&response).is_ok_and(|frame| credentials::is_rejection(&frame)) {
+                return Ok(response);
+            }
+            known().insert(address.to_owned());
+        }
+        let mut request = request.clone();
+        alternative.sign(&mut request);
+        let response = self.exchange_as_signed(address, &request, words).await?;
+        if Frame::from_bytes(&response).is_ok_and(|frame| credentials::is_rejection(&frame)) {
+            known().remove(address);
+        }
+        Ok(response)
+    }
+
+    async fn exchange_as_signed(
         &self,
         address: &str,
         request: &Frame,

@@ -5,6 +5,7 @@ use base64::prelude::BASE64_STANDARD;
 use ring::hmac::{Context, HMAC_SHA1_FOR_LEGACY_USE_ONLY, Key};
 use secrecy::{ExposeSecret, SecretString};
 
+use crate::decoding::NO_PERMISSION;
 use crate::frame::Frame;
 
 /// The field with the user's name (`SessionCredentials.ACCESS_KEY`).
@@ -54,6 +55,23 @@ impl Credentials {
         let signature = BASE64_STANDARD.encode(content.sign());
         frame.fields.insert(SIGNATURE.to_owned(), signature);
     }
+}
+
+/// The text by which RocketMQ 4 reports an unsigned or unauthorized request. Its response code is
+/// the generic one (`NettyRemotingAbstract.processRequestCommand`).
+pub const ACL_EXCEPTION: &str = "AclException";
+
+pub(crate) fn is_signed(request: &Frame) -> bool {
+    request.fields.contains_key(SIGNATURE)
+}
+
+/// Whether a response says that the broker does not accept the request's credentials.
+pub(crate) fn is_rejection(response: &Frame) -> bool {
+    response.code == NO_PERMISSION
+        || response
+            .remark
+            .as_ref()
+            .is_some_and(|remark| remark.contains(ACL_EXCEPTION))
 }
 
 /// Whether an error message contains a broker's reply that rejects the credentials. The text is

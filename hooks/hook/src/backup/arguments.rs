@@ -255,6 +255,9 @@ pub(crate) struct CreateArguments {
     /// Run as the pre-upgrade hook
     #[arg(long, hide = true)]
     pub before_upgrade: bool,
+    /// Only test that a backup can be stored
+    #[arg(long, hide = true)]
+    pub test_storage: bool,
     /// Run for a restore that holds the lease
     #[arg(long, hide = true)]
     pub before_restore: bool,
@@ -311,6 +314,9 @@ pub(crate) struct RestoreArguments {
     /// Restore even if the data does not seem to fit
     #[arg(long)]
     pub skip_memory_check: bool,
+    /// Restore files even if a range of hash slots has no keys, as when the file of a shard is missing
+    #[arg(long, requires = "file")]
+    pub allow_missing_slots: bool,
     /// Restore even if recorded commands fail in the replay. Their keys are named, and may be wrong
     #[arg(long, requires = "moment")]
     pub skip_failed_commands: bool,

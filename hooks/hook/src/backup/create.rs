@@ -20,7 +20,7 @@ use midships_model::redis::replication::Role;
 
 use super::arguments::{self as flags, CreateArguments};
 use super::running;
-use super::{delegate, restore};
+use super::{delegate, restore, storage_test};
 use crate::families::redis;
 use crate::input::arguments::SecretMounts;
 use crate::output::context::job_name;
@@ -50,6 +50,9 @@ pub(crate) fn run(arguments: &CreateArguments) -> Result<(), Failure> {
         );
     };
     let (settings, access) = (ReleaseSettings::read(path)?, &arguments.place.access);
+    if arguments.test_storage {
+        return storage_test::run(&settings);
+    }
     if arguments.before_restore {
         return succeeded(TASK.run_detached(&|control| {
             let request = BackupRequest::of_release(

@@ -22,6 +22,7 @@ mod remote;
 mod restore;
 mod restore_request;
 mod running;
+mod storage_test;
 mod undo;
 pub(crate) mod upgrade;
 mod windows;

@@ -193,6 +193,7 @@ fn on_demand(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), Fa
         release: values.release,
         backup: values.backup,
         files: values.files,
+        allow_missing_slots: Some(values.allow_missing_slots),
         identity_secret_name: values.identity_secret_name,
         ..values::Restore::default()
     };

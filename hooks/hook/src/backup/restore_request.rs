@@ -95,6 +95,10 @@ pub(crate) fn directory(target: &ReleaseHandle, wanted: &values::Restore) -> Str
     }
 }
 
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "each is an independent option"
+)]
 pub(crate) struct RestoreRequest<'a> {
     subject: BackupOrRestoreServers,
     store: Store,
@@ -108,6 +112,7 @@ pub(crate) struct RestoreRequest<'a> {
     /// The moment to restore instead of a backup.
     moment: Option<(RecoveryTarget, TemporaryServerSetup)>,
     pub skip_memory_check: bool,
+    allow_missing_slots: bool,
     skip_failed_commands: bool,
     /// Whether the source is the target's own storage.
     is_own: bool,
@@ -136,6 +141,7 @@ impl<'a> RestoreRequest<'a> {
                 .spooling(storage::spool_directory(), u64::MAX),
             skip_failed_commands: false,
             is_own: false,
+            allow_missing_slots: arguments.allow_missing_slots,
             skip_memory_check: false,
             live: None,
             backup_first: None,
@@ -182,6 +188,7 @@ impl<'a> RestoreRequest<'a> {
             store: storage::mounted(&wanted.source)?.child(&directory(target, wanted)),
             backup: &wanted.backup,
             files: &wanted.files,
+            allow_missing_slots: wanted.allow_missing_slots == Some(true),
             skip_failed_commands: false,
             is_own: directory(target, wanted) == target.directory(),
             identities: storage::mounted_identities(&wanted.identity_secret_name)?,
@@ -425,6 +432,7 @@ impl<'a> RestoreRequest<'a> {
         };
         let options = RestoreOptions {
             skip_memory_check: self.skip_memory_check,
+            allow_missing_slots: self.allow_missing_slots,
             is_retaken: self.live.is_some() || self.moment.is_some(),
             keys: self.keys.unwrap_or_default(),
             before_overwrite: Some(&back_up),

@@ -171,33 +171,31 @@ pub(crate) enum OperationScope {
     Usual,
     /// Like [`Self::Usual`], but a scheduled self-healing run may also perform a rolling restart.
     HealingRestarts,
-    /// The operations of [`Self::Usual`], plus a repair that Helm's hooks skip: making a master
+    /// The operations of [`Self::Usual`], plus a repair that Helm's hooks and self-healing skip: making a master
     /// writable, although an administrator may have made it read-only.
     Reconcile,
     /// Only the rebalancing of queue leaders.
     Rebalance,
-    /// The repairs, except the one that makes a read-only master writable.
+    /// The repairs that fill a rebuilt member.
     Refill,
 }
 
 impl OperationScope {
     fn apply<S: Step>(self, mut work: PhaseOperations<S>) -> PhaseOperations<S> {
+        // No Job has a record of such a write stop, so it may be an administrator's.
+        let reopening: Vec<_> = (work.repairs)
+            .extract_if(.., |repair| repair.name() == "reopen_brokers")
+            .collect();
         match self {
-            Self::Usual => {}
+            Self::Usual | Self::Refill => {}
             Self::HealingRestarts => work.repairs.extend(
                 work.operations
                     .extract_if(.., |operation| operation.name().starts_with(RESTARTS)),
             ),
-            Self::Reconcile => work.operations.extend(
-                work.repairs
-                    .extract_if(.., |repair| repair.name() == "reopen_brokers"),
-            ),
+            Self::Reconcile => work.operations.extend(reopening),
             Self::Rebalance => work
                 .operations
                 .retain(|operation| operation.name() == "rebalance_leaders"),
-            Self::Refill => work
-                .repairs
-                .retain(|repair| repair.name() != "reopen_brokers"),
         }
         work
     }
@@ -288,6 +286,11 @@ pub(crate) trait Release {
         _access: &SecretMounts,
     ) -> Result<(), Failure> {
         Ok(())
+    }
+
+    /// The version that each responding server of the desired product reports, by pod.
+    fn running_versions(&self, _access: &SecretMounts) -> Vec<(String, String)> {
+        Vec::new()
     }
 
     /// Returns the objects and settings that stay on the servers if `changes` roll back the applied
@@ -451,6 +454,43 @@ impl SubcommandRegistration {
             },
             has: C::has_subcommand,
             run: |matches| C::from_arg_matches(matches).map(C::run),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use midships_engine::runner::PlanningTime;
+    use midships_model::rocketmq::Values;
+    use midships_operations_rocketmq::{DesiredRelease, release};
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_an_explicit_reconcile_ends_a_write_stop_that_no_job_recorded() {
+        let file = json!({
+            "format": 1, "chart": "rocketmq", "chartVersion": "0.8.0", "release": "r", "namespace": "shop", "fullName": "r",
+            "templates": {}, "values": Values::default(),
+        });
+        let desired = DesiredRelease::of(&serde_json::from_value(file).unwrap(), None);
+        for (scope, reopens) in [
+            (OperationScope::Usual, false),
+            (OperationScope::HealingRestarts, false),
+            (OperationScope::Refill, false),
+            (OperationScope::Reconcile, true),
+        ] {
+            let work = scope.apply(PhaseOperations {
+                operations: Vec::new(),
+                repairs: release::repairs(&desired),
+                surveys: PlanningTime::InTurn,
+            });
+            let mut all = work.operations.iter().chain(&work.repairs);
+            assert_eq!(
+                all.any(|it| it.name() == "reopen_brokers"),
+                reopens,
+                "{scope:?}"
+            );
         }
     }
 }

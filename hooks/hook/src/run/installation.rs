@@ -20,6 +20,7 @@ use midships_model::charts;
 use midships_model::description::ChartDescription;
 use midships_model::desired::DesiredRelease;
 use midships_model::model::ChartModel;
+use midships_model::pins;
 use midships_operations_guards::objects::ObjectMetadataAccess;
 use midships_operations_guards::{
     AppliedRevision, HelmRollout, ReleaseObjectSnapshot, assume_relabeled, volumes,
@@ -384,6 +385,21 @@ impl InstalledRelease {
              successful revision. To keep the change, run `helm rollback {release} {applied} -n {namespace}`",
             changes.join(", ")
         ))
+    }
+
+    /// Refuses a default that would change what the release has. The chart's templates do that only if Helm's `lookup` works.
+    pub(crate) fn check_defaults(&self) -> Result<(), Problem> {
+        let defaulted = &self.rollout.rendering.defaulted;
+        let choices = self
+            .compare(|_, old, new, description| pins::refusal(description, [old, new], defaulted));
+        match choices.flatten().filter(|_| !self.is_new()) {
+            Some(choices) => Err(Problem::new(
+                "values",
+                pins::REFUSAL.trim_end_matches('.'),
+                choices,
+            )),
+            None => Ok(()),
+        }
     }
 
     /// Refuses violations of advisory rules that the applied values did not already have. The

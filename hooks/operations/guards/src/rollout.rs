@@ -2,6 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use midships_model::change::{ChangeEffect, FieldChange, changes};
+use midships_model::charts;
+use midships_model::description::is_within;
 use midships_model::desired::DesiredRelease;
 use midships_model::fields::StorageMode;
 use midships_model::fields::claims::PvcFields;
@@ -172,20 +175,20 @@ impl HelmRollout {
         self.applied.as_ref()?.desired.as_ref()
     }
 
-    /// Returns the applied revision if this upgrade changes only the chart version and the hook image.
+    /// Returns the applied revision if this upgrade changes no value that needs a restart, apart from the hook image. A default
+    /// that applies online can change with the chart.
     pub(crate) fn updated_chart(&self) -> Option<&DesiredRelease<Value>> {
         let old = self.applied_desired()?;
-        let mut new = self.desired.values.clone();
-        new["hook"]["image"] = old.values["hook"]["image"].clone();
-        if old.chart_version != self.desired.chart_version {
-            // Publishing sets the first to the version's manual. Under Argo CD, the oldest releases must set the second.
-            for field in ["/alerts/runbookUrl", "/platform/legacyDefaults"] {
-                if let Some((new, old)) = new.pointer_mut(field).zip(old.values.pointer(field)) {
-                    new.clone_from(old);
-                }
-            }
-        }
-        (new == old.values).then_some(old)
+        let description = charts::description(&self.desired.chart)?;
+        let needs_no_restart = |change: &FieldChange| {
+            // Under Argo CD, the oldest releases must set `legacyDefaults` to stay as they are.
+            let is_harmless = matches!(change.effect, ChangeEffect::Nothing | ChangeEffect::Online)
+                || change.path == "platform.legacyDefaults";
+            is_within(&change.path, "hook.image")
+                || (old.chart_version != self.desired.chart_version && is_harmless)
+        };
+        let changes = changes(description, &old.values, &self.desired.values);
+        changes.iter().all(needs_no_restart).then_some(old)
     }
 
     /// Returns the pod template digests from which the pre-upgrade checks predict restarts. If only
@@ -219,7 +222,8 @@ pub(crate) mod tests {
 
     #[test]
     fn a_chart_update_is_told_apart_from_new_values() {
-        let values = |image: u8, heap: u8| json!({"hook": {"image": image}, "heap": heap});
+        let values =
+            |image: u8, heap: u8| json!({"hook": {"image": image}, "tuning": {"threads": heap}});
         for (heap, expected) in [(1, true), (2, false)] {
             let mut rollout = example(1, &values(2, heap));
             let applied = rollout.applied.insert(AppliedRevision::default());

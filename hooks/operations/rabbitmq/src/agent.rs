@@ -61,6 +61,8 @@ pub struct VolumeRecord {
     pub restart: bool,
     /// The digest of the Erlang cookie to adopt at the pending restart.
     pub next_cookie: Option<String>,
+    /// Whether the cluster was created with [quorum queues as its default](crate::new_cluster).
+    pub defaults_to_quorum: bool,
 }
 
 /// The version and cluster view that a running server reports.

@@ -162,12 +162,15 @@ impl FormationInputs<'_> {
         // confirmation for the former data does not apply to it.
         let volume = || hash(&self.own.record.volume);
         let initialize = |role, cluster: &str, members| {
+            let mut records = self.peers.values().map(|peer| &peer.record);
             FormationDecision::Initialize(VolumeRecord {
                 volume: volume(),
                 role,
                 node: self.node(),
                 cluster: cluster.to_owned(),
                 members,
+                defaults_to_quorum: records
+                    .any(|it| it.cluster == cluster && it.defaults_to_quorum),
                 ..VolumeRecord::default()
             })
         };

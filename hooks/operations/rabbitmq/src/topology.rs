@@ -7,8 +7,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use crate::PodCommand;
 use crate::cluster::{Result, refuse};
+use crate::{PodCommand, dead_letters};
 
 /// The field that replaces a password or URI in a definition. It is true if the cluster has the
 /// value from the Secret.
@@ -140,6 +140,7 @@ pub fn declared(values: &Values) -> Definitions {
             DefinitionId::Queue(one.vhost.clone(), one.name.clone()),
             fields,
         );
+        all.extend(dead_letters::queue_policy(topology, one, values.version));
     }
     for one in &topology.bindings {
         let fields = json!({
@@ -171,11 +172,14 @@ pub fn difference(id: &DefinitionId, wanted: &Value, found: &Value) -> Option<St
 }
 
 /// Whether a definition is deleted from the cluster when it is removed from the Helm values. Those
-/// that hold messages, or receive them from publishers, are kept.
+/// that hold messages, or receive them from publishers, are kept, and so is the policy that keeps messages.
 pub(crate) fn is_pruned(id: &DefinitionId) -> bool {
     !matches!(
         id,
-        DefinitionId::Vhost(_) | DefinitionId::Exchange(..) | DefinitionId::Queue(..)
+        DefinitionId::Vhost(_)
+            | DefinitionId::Exchange(..)
+            | DefinitionId::Queue(..)
+            | DefinitionId::DeliveryPolicy(_)
     )
 }
 

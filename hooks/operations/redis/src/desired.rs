@@ -136,6 +136,8 @@ impl DesiredRelease {
         desired.requirements.discards_lost_slots = values.shards.discard_lost_slots;
         desired.requirements.allows_search_indexes = values.shards.allow_search_indexes;
         desired.requirements.zones = values.zones;
+        desired.requirements.spreads_masters =
+            values.zones.enabled || values.shared.spread_over_nodes == Some(true);
         if values.shards.announce_hostnames && desired.redirects_to_pod_ips() {
             desired.outside = ExternalAccess::Balanced;
         }

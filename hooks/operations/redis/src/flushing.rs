@@ -31,11 +31,10 @@ pub struct FsyncPolicies {
 }
 
 impl FsyncPolicies {
-    /// Chooses the policies for a migration between `shards`. Returns `None` without an AOF.
+    /// Chooses the policies for a migration. Returns `None` without an AOF.
     ///
-    /// An fsync per batch of keys makes both masters and their clients wait for the disks. `always`
-    /// is therefore used only if some shard has no replica to fail over to after a power loss.
-    pub(crate) fn of(desired: &DesiredRelease, shards: &[Shard]) -> Option<Self> {
+    /// `no` would be faster, but a Job that is killed leaves the override behind, which must be harmless.
+    pub(crate) fn of(desired: &DesiredRelease) -> Option<Self> {
         let word = desired.settings.get(SETTING)?;
         let mut all = [
             FsyncPolicy::Always,
@@ -45,9 +44,6 @@ impl FsyncPolicies {
         .into_iter();
         let otherwise = all.find(|flush| flush.word() == word)?;
         let moving = match otherwise {
-            FsyncPolicy::EverySecond if shards.iter().all(|one| one.servers.len() > 1) => {
-                FsyncPolicy::Never
-            }
             FsyncPolicy::EverySecond => FsyncPolicy::Always,
             same => same,
         };

@@ -377,7 +377,7 @@ impl Operation for MigrateSlotsOperation {
             Err(unanswered) => return wait_for_cluster(&describe_failures(&[unanswered])),
         }
         let mut steps = Vec::new();
-        let flushing = FsyncPolicies::of(&self.desired, &shards);
+        let flushing = FsyncPolicies::of(&self.desired);
         let middle = keeping_last_slot(&before, &after);
         if middle != before {
             steps.push(RedisStep::SlotsPlaced {

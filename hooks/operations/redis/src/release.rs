@@ -108,7 +108,7 @@ pub fn operations(desired: &DesiredRelease, phase: Phase) -> Vec<BoxedOperation>
         when(is_before, adjust(StatefulSetChangeKind::Recreate)),
         when(is_after, AWAIT_PODS.bind(own(), run)),
         when(
-            is_after && is_cluster && desired.requirements.zones.enabled,
+            is_after && desired.requirements.spreads_masters,
             SPREAD_MASTERS.bind(own(), run),
         ),
         when(is_after && is_pinned, adjust(StatefulSetChangeKind::Pin)),
@@ -136,7 +136,7 @@ pub fn repairs(desired: &DesiredRelease) -> Vec<BoxedOperation> {
         when(desired.is_cluster(), RepairSlots::scheduled(own())),
         when(desired.watch().is_some(), CHANGE_ROLE.bind(own(), run)),
         when(
-            desired.is_cluster() && desired.requirements.zones.enabled,
+            desired.requirements.spreads_masters,
             SPREAD_MASTERS.bind(own(), run),
         ),
     ]

@@ -141,7 +141,7 @@ impl Operation for RepairSlots {
             Verdict::Done => nothing("no open slots and no misplaced keys"),
             // Planning does not wait here, because the planned step waits for the same condition.
             Verdict::Act { .. } | Verdict::Wait { .. } => {
-                let flushing = FsyncPolicies::of(&self.desired, &shards);
+                let flushing = FsyncPolicies::of(&self.desired);
                 PlanningOutcome::Steps(vec![RedisStep::SlotsRepaired { shards, flushing }])
             }
             Verdict::Fail(problem) => PlanningOutcome::Refused(problem),

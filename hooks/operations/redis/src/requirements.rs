@@ -27,6 +27,8 @@ pub struct ServerRequirements {
     pub has_node_affinity: bool,
     /// The `sentinels.storage` field of the Helm values.
     pub sentinel_storage: Option<Storage>,
+    /// Whether switchovers spread the masters of a cluster over its zones or nodes.
+    pub spreads_masters: bool,
     /// Whether a recreated pod starts without its data.
     pub is_ephemeral: bool,
     /// The digest of each component's pod template.

@@ -227,13 +227,16 @@ steps! {
             /// The release and its desired role.
             site: ReplicationSite,
         } as "role_changed" => &role::ChangeSiteRoleStep(site),
-        /// No zone has half of the masters.
+        /// No zone, or no node, has half of the masters.
         MastersSpread {
+            /// What must not have half of them.
+            #[serde(default)]
+            domain: master_zones::FailureDomain,
             /// The release's full name.
             cluster: String,
             /// The shards of the cluster.
             shards: Vec<Shard>,
-        } as "masters_spread" => &master_zones::SpreadMastersStep { cluster, shards },
+        } as "masters_spread" => &master_zones::SpreadMastersStep { domain: *domain, cluster, shards },
         /// All servers agree on slot ownership and report a healthy cluster.
         ClusterServing {
             /// The shards of the cluster.

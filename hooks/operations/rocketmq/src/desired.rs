@@ -269,7 +269,8 @@ impl DesiredRelease {
             source_group: values.broker_name(&names, values.brokers.new_groups_from),
             full_name: names.full_name,
             encrypted: !values.tls.secret_name.is_empty(),
-            synchronous: values.brokers.replication == SyncMode::Synchronous,
+            synchronous: values.brokers.replication == SyncMode::Synchronous
+                && values.brokers.replicas_per_group > 0,
             name_server_tag: values.name_servers.image.tag.clone(),
             broker_tag: values.brokers.image.tag.clone(),
             name_server_template: file.templates.get("nameServer").cloned(),

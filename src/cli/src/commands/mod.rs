@@ -307,6 +307,12 @@ pub(crate) enum Error {
         /// The error from parsing the lock file.
         source: midships_post_render::LockError,
     },
+    /// Deny rules of the policy cannot match what they are meant to forbid.
+    #[snafu(display("{}", errors.join("\n")))]
+    BrokenDenyRules {
+        /// Each mistake, with its fix.
+        errors: Vec<String>,
+    },
     /// The manifests are not valid YAML, or they violate the policy.
     #[snafu(display("{source}"))]
     PostRender {

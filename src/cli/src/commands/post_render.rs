@@ -34,11 +34,17 @@ pub(crate) fn run(
         Err(error) if error.kind() == ErrorKind::FileTooLarge => Err(Error::TooLarge { limit }),
         other => other.context(ReadSnafu { path }),
     }?;
-    for warning in renderer.warnings(&stream) {
-        printer.note(format_args!(
-            "warning: `{}`: {warning}",
-            options.policy.display()
-        ));
+    let mut errors = Vec::new();
+    for mistake in renderer.mistakes(&stream) {
+        let text = format!("`{}`: {}", options.policy.display(), mistake.message);
+        if mistake.is_fatal {
+            errors.push(text);
+        } else {
+            printer.note(format_args!("warning: {text}"));
+        }
+    }
+    if !errors.is_empty() {
+        return Err(Error::BrokenDenyRules { errors });
     }
     let manifests = renderer.render(stream).context(PostRenderSnafu)?;
     printer.bytes(&manifests).context(OutputSnafu)?;

@@ -52,8 +52,8 @@ rocketmq | {tls: {secretName: a}} | {tls: {secretName: a}, brokers: {allowRestar
 rocketmq | {tls: {secretName: a}} | {tls: {secretName: a}, brokers: {allowRestart: false}, hook: {image: {pullPolicy: Always}}} | refused
 rocketmq | {} | {brokers: {image: {tag: 5.3.3}}} | refused
 rocketmq | {} | {nameServers: {image: {tag: latest}}} | refused
-rocketmq | {brokers: {image: {tag: 4.5.0}}} | {} | refused
-rocketmq | {brokers: {groups: 1, image: {tag: 4.5.0}}} | {brokers: {groups: 1, image: {tag: 4.5.0}}, nameServers: {count: 3}} | Downtime
+rocketmq | {accessControl: {enforced: false}, brokers: {image: {tag: 4.5.0}}} | {accessControl: {enforced: false}} | refused
+rocketmq | {accessControl: {enforced: false}, brokers: {groups: 1, image: {tag: 4.5.0}}} | {accessControl: {enforced: false}, brokers: {groups: 1, image: {tag: 4.5.0}}, nameServers: {count: 3}} | Downtime
 rocketmq | {nameServers: {count: 1}} | {nameServers: {count: 1, heapMegabytes: 128}} | Downtime
 rocketmq | {} | {brokers: {groups: 1}} | Precondition
 rocketmq | {brokers: {discardUnreadMessages: true}} | {brokers: {groups: 1, discardUnreadMessages: true}} | DataLoss
@@ -140,10 +140,9 @@ fn an_advisory_warns_an_existing_release_and_refuses_a_new_violation() {
                     .all(|finding| finding.severity == Severity::Warning)
             );
             assert_eq!(forbidden_changes(chart, values, values).unwrap(), []);
-            assert_eq!(
-                forbidden_changes(chart, "", values).unwrap().len(),
-                paths.len()
-            );
+            let mut refusals = forbidden_changes(chart, "", values).unwrap();
+            refusals.retain(|finding| finding.rule == warnings[0].rule);
+            assert_eq!(refusals.len(), paths.len());
             assert!(matches!(
                 change(chart, "", values).unwrap(),
                 ChangePreview::Refused(UpgradeSide::New, _)

@@ -105,9 +105,14 @@ impl Language {
         let names: Vec<&str> = choices
             .filter_map(Value::as_str)
             .filter(|name| {
-                Version::SUPPORTED
+                let redis = Version::SUPPORTED
                     .iter()
-                    .any(|version| version.name() == *name && !version.is_maintained())
+                    .map(|it| (it.name(), it.support()));
+                let rabbitmq = midships_model::rabbitmq::version::Version::ALL
+                    .map(|it| (it.name(), it.support()));
+                redis
+                    .chain(rabbitmq)
+                    .any(|(own, support)| own == *name && !support.is_maintained())
             })
             .collect();
         if names.is_empty() {

@@ -10,7 +10,7 @@ use super::scalars::{self, MAX_EXACT, VersionSpellings};
 use super::shape::{NormalizationKind, is_required};
 
 /// Widens a schema in place to accept alternative spellings. Fields keep a single type where
-/// possible, because Kubeapps builds its form from this schema. A field with a default need not
+/// possible, because Kubeapps builds its form from this schema. A field in `values.yaml` need not
 /// allow null, because Helm removes the null before it validates.
 pub(crate) fn widen(schema: &mut Value) {
     let kind = NormalizationKind::of(schema);
@@ -33,7 +33,8 @@ pub(crate) fn widen(schema: &mut Value) {
     let properties = schema["properties"].as_object().into_iter().flatten();
     for name in properties.map(|(name, _)| name.clone()).collect::<Vec<_>>() {
         let null_reaches_schema = if is_group {
-            is_root && OF_PARENTS.contains(&name.as_str())
+            (is_root && OF_PARENTS.contains(&name.as_str()))
+                || schema["properties"][&name]["x-pinned"] == true
         } else {
             !is_required(schema, &name)
         };

@@ -71,6 +71,9 @@ pub(crate) struct NormalizationSchema {
     /// default.
     #[serde(skip_serializing_if = "Option::is_none")]
     cleared: Option<Value>,
+    /// Whether the chart records that it has filled in the default.
+    #[serde(rename = "isPinned", skip_serializing_if = "std::ops::Not::not")]
+    is_pinned: bool,
     #[serde(flatten)]
     versions: VersionSpellings,
     /// The schema of a map's keys. Helm checks a key even if its value is null.
@@ -101,6 +104,7 @@ impl NormalizationSchema {
             each: each.map(|inner| Box::new(Self::of(inner))),
             default: schema.get("default").cloned(),
             cleared: cleared.filter(|cleared| *cleared != schema["default"]),
+            is_pinned: schema["x-pinned"] == true,
             versions: VersionSpellings::of(schema),
             keys: schema.get("propertyNames").cloned(),
         };

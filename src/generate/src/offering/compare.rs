@@ -13,10 +13,10 @@ use serde_json::{Value, json};
 
 use super::Offering;
 use super::candidates::{self, distance};
-use super::completion::put;
 use super::narrowing::{Bounds, narrowing};
 use crate::validate::{self};
 use crate::yaml;
+use midships_model::condition::put;
 
 /// The result of comparing two versions of an offering.
 #[derive(Clone, Debug, Serialize)]

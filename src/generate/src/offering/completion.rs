@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
+use midships_model::condition::put;
 use midships_model::condition::{at, word};
 use midships_model::description::is_empty;
 use midships_model::rules::Finding;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use super::own_fields::{OfferingDefinedField, OfferingFieldType, TargetMapKey};
 use super::range::QuantityRange;
@@ -98,6 +99,8 @@ fn go_string(text: &str) -> String {
 pub(crate) struct OfferingOverrides {
     /// The locked values. A path can name a group whose fields are all locked.
     pub(super) locked: Vec<FieldSetting>,
+    /// The pinned fields whose locked value is the base chart's default.
+    pub(super) locked_defaults: Vec<&'static str>,
     /// The size selector, with the values that each size sets.
     pub(super) choice: Option<SizeSelector>,
     /// The bounds of quantities.
@@ -110,6 +113,7 @@ impl OfferingOverrides {
     /// No overrides, as for a built-in chart.
     pub(crate) const NOTHING: Self = Self {
         locked: Vec::new(),
+        locked_defaults: Vec::new(),
         choice: None,
         ranges: Vec::new(),
         own: Vec::new(),
@@ -230,6 +234,12 @@ impl OfferingOverrides {
              {{{{- define \"{chart}.complete\" -}}}}\n"
         );
         set_all(&mut text, &self.locked);
+        for path in &self.locked_defaults {
+            let _ = writeln!(
+                text,
+                "{{{{- $_ := set .midships.defaulted \"{path}\" \"locked\" }}}}"
+            );
+        }
         if let Some(choice) = &self.choice {
             let mut keyword = "if";
             for (name, settings) in &choice.sizes {
@@ -260,18 +270,6 @@ impl OfferingOverrides {
         text.push_str("{{- end }}\n");
         text
     }
-}
-
-/// Sets the value at a dotted path. Any parent that is not a mapping is replaced by one.
-pub(super) fn put(values: &mut Value, path: &str, value: &Value) {
-    let mut place = values;
-    for step in path.split('.') {
-        if !place.is_object() {
-            *place = Value::Object(Map::new());
-        }
-        place = &mut place[step];
-    }
-    *place = value.clone();
 }
 
 /// Appends the template lines that set fields, creating any parent group that the values lack.
@@ -344,6 +342,7 @@ mod tests {
             (name.to_owned(), settings)
         };
         OfferingOverrides {
+            locked_defaults: Vec::new(),
             locked: vec![
                 ("brokers.enabled".to_owned(), json!(true)),
                 (

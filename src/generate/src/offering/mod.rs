@@ -230,6 +230,7 @@ impl Offering {
         );
         let completion = OfferingOverrides {
             locked: states.locked(&base),
+            locked_defaults: states.locked_defaults(),
             choice: states.sizes().map(|sizes| SizeSelector {
                 field: sizes.field.clone(),
                 sizes: states.settings_of_sizes(),

@@ -5,10 +5,10 @@ use midships_model::condition::{ConditionTerm, FieldCondition};
 use midships_model::description::{ChartDescription, is_within};
 use serde_json::{Map, Value, json};
 
-use super::completion::put;
 use super::file::{ExposedField, OfferingFile, bounds};
 use super::states::{FieldExposure, FieldExposureTable, simplified};
 use crate::forms::Language;
+use midships_model::condition::put;
 
 /// The consumer of a field description, which decides whether hidden fields are included.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -184,9 +184,9 @@ impl SchemaNarrower<'_> {
         self.mutability(path, &mut schema);
         let default = self.states.default_of(path)?;
         schema["default"] = default.clone();
-        // Drop the built-in chart's recommended value, so that forms preselect the offering's
-        // default.
-        schema.as_object_mut()?.shift_remove("x-recommended");
+        if self.states.is_stated(path) {
+            schema.as_object_mut()?.shift_remove("x-pinned");
+        }
         put(defaults, path, default);
         Some(schema)
     }

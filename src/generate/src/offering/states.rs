@@ -7,6 +7,7 @@ use midships_model::condition::{ConditionTerm, FieldCondition, at};
 use midships_model::description::{
     ChartDescription, FieldDescription, OF_PARENTS, is_empty, is_within,
 };
+use midships_model::pins;
 use serde_json::{Map, Value, json};
 
 use super::completion::FieldSetting;
@@ -138,6 +139,23 @@ impl<'a> FieldExposureTable<'a> {
 
     pub(super) fn sizes(&self) -> Option<&'a SizePresetField> {
         self.file.sizes.as_ref()
+    }
+
+    /// Whether the offering file gives a value for the field, instead of inheriting the default.
+    pub(super) fn is_stated(&self, path: &str) -> bool {
+        let excerpts = [&self.file.presets, &self.file.locked];
+        excerpts
+            .into_iter()
+            .any(|excerpt| at(&Value::Object(excerpt.clone()), path).is_some())
+    }
+
+    /// The pinned fields that are locked to an inherited default.
+    pub(super) fn locked_defaults(&self) -> Vec<&'static str> {
+        let paths = pins::of(&self.file.chart).map(|pin| pin.path);
+        paths
+            .filter(|path| matches!(self.of(path), Some(FieldExposure::Locked(_))))
+            .filter(|path| !self.is_stated(path))
+            .collect()
     }
 
     /// The default of a field, after the offering's `presets` are applied.

@@ -85,6 +85,8 @@ pub(super) const SHARED: &[TemplateSource] = shared!(
     "names",
     "operations",
     "advisories",
+    "pins",
+    "rocketmq-release",
     "redis-access",
     "redis-standby",
     "guards",

@@ -6,7 +6,6 @@ mod facts;
 mod midships_console;
 mod nfs_storage;
 mod rabbitmq;
-mod rabbitmq_warnings;
 mod redis;
 mod redis_cluster;
 mod redis_restore;

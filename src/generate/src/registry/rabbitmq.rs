@@ -6,6 +6,7 @@ use midships_model::rabbitmq::version::Version;
 use midships_model::rabbitmq::{self, Values, configuration, plugins, small_node};
 use midships_model::redis::authentication::PASSWORD_KEY;
 use midships_model::redis::{DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, OPERATION_SECONDS};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::entry::{ChartEntry, sources};
@@ -77,13 +78,17 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "templates/secrets.yaml",
         "templates/server.yaml",
         "templates/services.yaml",
+        "versions.yaml",
     ),
     read_by_the_hook: &[
         "topology.allowDefaultQueueTypeChange",
         "featureFlags.enableStable",
         "featureFlags.khepri",
+        "ingress.allowPlaintext",
+        "migration.allowSingleCopy",
         "migration.allowTypeChange",
         "migration.ignoreClients",
+        "migration.leavePluginMessages",
         "migration.skipQueues",
         "migration.username",
         "migration.vhosts",
@@ -91,13 +96,17 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "recovery.confirmation",
         "topology.bindings",
         "topology.exchanges",
+        "topology.policies",
         "topology.topicPermissions",
-        "topology.vhosts",
+        "topology.queues",
     ],
     facts,
     workloads: |values| vec![(count(values, "replicas"), "server", Some("agent"))],
     rule_tables: || json!({ "integerArguments": rabbitmq::arguments::INTEGER_KEYS }),
-    warnings: super::rabbitmq_warnings::warnings,
+    warnings: |values| {
+        let version = Version::deserialize(&values["version"]).unwrap_or_default();
+        version.end_of_life_warning().into_iter().collect()
+    },
 };
 
 fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
@@ -127,6 +136,9 @@ fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
             "hookImage": reference(&values.image_registry, &values.hook.image),
             "repository": REPOSITORY,
             "user": USER,
+            "versions": Version::ALL.map(|it| json!({
+                "name": it.name(), "exactTag": it.support().exact_tag, "warning": it.end_of_life_warning().map(|one| one.hint),
+            })),
             "mnesiaVersions": mnesia_versions,
             "maxReplicas": rabbitmq::MAX_REPLICAS,
             "deprecatedFeatures": configuration::DEPRECATED_FEATURES,
@@ -158,7 +170,7 @@ fn server_image(values: &Values) -> Image {
     let or = |set: &str, default: &str| if set.is_empty() { default } else { set }.to_owned();
     Image {
         repository: or(&image.repository, REPOSITORY),
-        tag: or(&image.tag, values.version.name()),
+        tag: or(&image.tag, values.version.support().exact_tag),
         pull_policy: image.pull_policy,
     }
 }

@@ -27,6 +27,7 @@ macro_rules! family_sources {
         $crate::registry::entry::sources!(
             "shared":
             "scripts/namespace.sh",
+            "scripts/pins.sh",
             "scripts/memory.sh", "scripts/programs.sh", "scripts/volume.sh";
             "servers":
             "templates/applied.yaml",
@@ -164,7 +165,7 @@ fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
         "isSentinel": false,
         "scripts": [
             "programs.sh",
-            "aof.sh", "cli.sh", "logs.sh", "memory.sh", "modules.sh", "namespace.sh", "salvage.sh", "standby.sh", "users.sh", "volume.sh",
+            "aof.sh", "cli.sh", "logs.sh", "memory.sh", "modules.sh", "namespace.sh", "pins.sh", "salvage.sh", "standby.sh", "users.sh", "volume.sh",
             "certificates.sh", "data.sh", "exporter.sh", "gate.sh", "haproxy.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
         ],
     })))
@@ -273,7 +274,7 @@ fn server_image(groups: &SharedFieldGroups<'_>) -> Image {
     };
     Image {
         repository: or(&set.repository, groups.version.repository()),
-        tag: or(&set.tag, groups.version.tag()),
+        tag: or(&set.tag, groups.version.support().exact_tag),
         pull_policy: set.pull_policy,
     }
 }
@@ -284,6 +285,7 @@ fn version_facts(version: Version) -> Value {
         "name": version.name(),
         "repository": version.repository(),
         "tag": version.tag(),
+        "exactTag": version.support().exact_tag,
         "hasUsers": version.has_users(),
         "hasFunctions": version.number() >= (7, 0),
         "hasBundledModules": version.has_bundled_modules(),

@@ -87,7 +87,7 @@ fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
         "isSentinel": false,
         "scripts": [
             "programs.sh",
-            "aof.sh", "cli.sh", "logs.sh", "memory.sh", "modules.sh", "namespace.sh", "salvage.sh", "site.sh", "users.sh", "volume.sh",
+            "aof.sh", "cli.sh", "logs.sh", "memory.sh", "modules.sh", "namespace.sh", "pins.sh", "salvage.sh", "site.sh", "users.sh", "volume.sh",
             "certificates.sh", "cluster.sh", "data.sh", "exporter.sh", "gate.sh", "leave.sh", "meet.sh", "probe.sh", "repair.sh", "return.sh",
             "absence.sh", "server.sh", "start.sh", "start-without.sh",
         ],

@@ -33,6 +33,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "templates/restore.yaml",
     ),
     read_by_the_hook: &[
+        "allowMissingSlots",
         "backup",
         "files",
         "liveSource.authentication.username",

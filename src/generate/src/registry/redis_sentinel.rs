@@ -108,7 +108,7 @@ fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
         "isSentinel": true,
         "scripts": [
             "programs.sh",
-            "aof.sh", "cli.sh", "logs.sh", "memory.sh", "modules.sh", "namespace.sh", "salvage.sh", "standby.sh", "users.sh", "volume.sh",
+            "aof.sh", "cli.sh", "logs.sh", "memory.sh", "modules.sh", "namespace.sh", "pins.sh", "salvage.sh", "standby.sh", "users.sh", "volume.sh",
             "certificates.sh", "data.sh", "exporter.sh", "gate.sh", "haproxy.sh", "join.sh", "leave.sh", "probe.sh", "repair.sh", "sentinel-probe.sh",
             "sentinel.sh", "sentinels.sh", "absence.sh", "election.sh", "start-without.sh",
             "server-of-set.sh", "server.sh", "start.sh", "this-sentinel.sh", "watch.sh",

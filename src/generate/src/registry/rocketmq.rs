@@ -47,7 +47,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
     ],
     icon: include_str!("../templates/rocketmq/icon.svg"),
     sources: sources!(
-        "shared": "scripts/absence.sh", "scripts/memory.sh", "scripts/namespace.sh", "scripts/programs.sh", "scripts/start-without.sh", "scripts/volume.sh";
+        "shared": "scripts/absence.sh", "scripts/memory.sh", "scripts/namespace.sh", "scripts/pins.sh", "scripts/programs.sh", "scripts/start-without.sh", "scripts/volume.sh";
         "servers":
         "templates/applied.yaml",
         "templates/certificate-expiry.yaml",
@@ -78,6 +78,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "scripts/mode.sh",
         "scripts/name-server.sh",
         "scripts/opening.sh",
+        "scripts/pause.sh",
         "scripts/orders.sh",
         "scripts/outdated.sh",
         "scripts/proxy.sh",
@@ -96,6 +97,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "templates/console.yaml",
         "templates/controllers.yaml",
         "templates/hooks.yaml",
+        "templates/keys.yaml",
         "templates/metrics.yaml",
         "templates/monitoring.yaml",
         "templates/name-servers.yaml",
@@ -188,6 +190,7 @@ fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
             "brokerPort": rocketmq::BROKER_PORT,
             "replicationPort": rocketmq::BROKER_REPLICATION_PORT,
             "fastPort": rocketmq::BROKER_FAST_PORT,
+            "pause": { "setting": rocketmq::pause::SETTING, "possible": rocketmq::pause::POSSIBLE, "begun": rocketmq::pause::BEGUN },
             "replicationAbove": rocketmq::BROKER_REPLICATION_PORT - rocketmq::BROKER_PORT,
             "fastBelow": rocketmq::BROKER_PORT - rocketmq::BROKER_FAST_PORT,
             "nodePortsOfBroker": rocketmq::NODE_PORTS_OF_BROKER,

@@ -78,7 +78,7 @@ fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
         who_asks: "Resource requests of the Job",
         requested_cpu,
         requested_memory,
-        credentials: administrator(),
+        credentials: json!({ "secret": "true", "projected": true, "items": administrator()["items"] }),
         own: json!({
             "tls": secret_of_tls(),
             "hookImage": reference(&values.image_registry, &hook.image),

@@ -121,21 +121,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_default_redis_version_gets_a_warning_and_forms_preselect_another() {
-        let warnings = end_of_life("redis", "").unwrap();
+    fn an_unmaintained_version_gets_a_warning_and_forms_preselect_the_default() {
+        let warnings = end_of_life("redis", "version: Redis 7.0").unwrap();
         assert_eq!(
             (warnings[0].path.as_str(), warnings[0].severity),
             ("version", Severity::Warning)
         );
-        assert_eq!(end_of_life("redis", "version: Redis 7.4").unwrap(), []);
+        assert_eq!(end_of_life("redis", "").unwrap(), []);
 
         let target = ValidationTarget::named("redis").unwrap();
-        assert_eq!(target.described().defaults()["version"], "Redis 7.0");
+        assert_eq!(target.described().defaults()["version"], "Redis 7.2");
         let forms = crate::forms::schemas(target.described(), &[]);
         for name in ["rjsf.schema.json", "json-forms.schema.json"] {
             assert_eq!(
                 forms[name]["properties"]["version"]["default"],
-                Version::RECOMMENDED.name()
+                Version::DEFAULT.name()
             );
         }
     }

@@ -19,6 +19,7 @@ mod unit;
 use midships_model::change::{ChangeEffect, GROW_VOLUMES, field_words};
 use midships_model::condition::at;
 use midships_model::description::OF_PARENTS;
+use midships_model::pins;
 use midships_model::rules::{self, Finding, HelmRelease, Severity};
 use serde_json::Value;
 
@@ -51,6 +52,12 @@ pub fn validate(
     Ok(check(&ValidationTarget::named(chart)?, text, release))
 }
 
+/// Whether the values leave `version` to the built-in chart's default.
+fn defaults_version(target: &ValidationTarget<'_>, given: &Value) -> bool {
+    let schema = target.described().schema_at("version");
+    given["version"].is_null() && schema.is_some_and(|schema| schema["x-pinned"] == true)
+}
+
 /// Validates a values file for a chart or offering. The findings are sorted by source position.
 pub(crate) fn check(
     target: &ValidationTarget<'_>,
@@ -75,7 +82,12 @@ pub(crate) fn check(
     if let Some(values) = merged.as_object_mut() {
         values.retain(|key, _| !OF_PARENTS.contains(&key.as_str()));
     }
-    let found = target.rules(&merged, release);
+    let mut found = target.rules(&merged, release);
+    if defaults_version(target, &given)
+        && pins::must_state_version(target.entry.model.chart, &merged)
+    {
+        found.push(pins::unstated_standby_version());
+    }
     // Drop rule findings about values that the schema rejected, including a list with a rejected
     // item: those were reset to their defaults.
     let found = found.into_iter().filter(|finding| {
@@ -347,7 +359,7 @@ replica: 1
         brokers.image.tag: found 5.4 without quotes, which Helm reads as the number 5.4; allowed: a tag with an optional @sha256: digest; write it in quotes: "5.4"
         brokers.configuration.namesrvAddr: found namesrvAddr; allowed: keys that the chart does not manage; remove the key and set nameServers.source instead
         brokers.configuration.brokerName: found {}, a mapping; allowed: a single-line string
-        replica: found an unknown field; allowed: imageRegistry, imagePullSecrets, clusterDomain, commonLabels, commonAnnotations, networkPolicy, nameServers, brokers, topics, consumerGroups, controllers, proxy, console, outside, accessControl, tls, metrics, alerts, grafanaDashboard, zones, selfHealing, backup, restore, hook, nameOverride, fullnameOverride, podSecurityContext, containerSecurityContext, extraManifests, serviceAccount, platform, checkReplacements, stopped, allowDataLossOnStop, nameLabel, extraServices, connectionSecret, podDisruptionBudget, minimumVolumeSize, clusterAutoscaler; remove the field
+        replica: found an unknown field; allowed: imageRegistry, imagePullSecrets, clusterDomain, commonLabels, commonAnnotations, networkPolicy, nameServers, brokers, topics, consumerGroups, controllers, proxy, console, outside, accessControl, tls, metrics, alerts, grafanaDashboard, zones, selfHealing, backup, restore, hook, nameOverride, fullnameOverride, podSecurityContext, containerSecurityContext, extraManifests, serviceAccount, platform, checkReplacements, stopped, allowDataLossOnStop, nameLabel, extraServices, connectionSecret, podDisruptionBudget, minimumVolumeSize, clusterAutoscaler, spreadOverNodes; remove the field
         "#);
     }
 
@@ -536,6 +548,16 @@ provisioner: {replicas: 0, runAsUser: 0}
     }
 
     #[test]
+    fn a_standby_states_its_version() {
+        let standby = "replication: {role: Standby, primaryHost: a}";
+        assert_eq!(validate("redis", standby, None).unwrap()[0].path, "version");
+        assert_eq!(
+            validate("redis", &format!("{standby}\nversion: Redis 7.2"), None).unwrap(),
+            []
+        );
+    }
+
+    #[test]
     fn the_examples_of_every_rule_are_found_through_yaml_too() {
         for model in registry::models() {
             for rule in model.rules() {
@@ -544,7 +566,11 @@ provisioner: {replicas: 0, runAsUser: 0}
                         name: example.release.to_owned(),
                         namespace: "shop".to_owned(),
                     };
-                    let findings = validate(model.chart, example.values, Some(&release)).unwrap();
+                    let mut findings =
+                        validate(model.chart, example.values, Some(&release)).unwrap();
+                    // That is about the file, and no rule of the merged values.
+                    findings
+                        .retain(|finding| finding.rule != pins::unstated_standby_version().rule);
                     let mut paths: Vec<&str> = findings
                         .iter()
                         .map(|finding| finding.path.as_str())

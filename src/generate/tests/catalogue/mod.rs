@@ -801,12 +801,6 @@ const PAIRS: &[Mistake] = &[
         ("commit-log-fits-volume", "brokers.commitLogFileMegabytes", 3, "at most a fifth"),
     ),
     mistake(
-        "synchronous-without-replicas",
-        "Synchronous replication without replicas",
-        b"brokers:\n  replication: Synchronous\n  replicasPerGroup: 0\n",
-        ("synchronous-replication-has-replicas", "brokers.replication", 2, "at least one replica"),
-    ),
-    mistake(
         "grace-period-too-short",
         "A grace period that ends before the drain",
         b"brokers:\n  pod:\n    terminationGracePeriodSeconds: 30\n",
@@ -889,12 +883,6 @@ const PAIRS: &[Mistake] = &[
         "Access control by a key, not by its fields",
         b"brokers:\n  configuration:\n    aclEnable: true\n",
         ("access-control-is-set-once", "brokers.configuration.aclEnable", 3, "other than ACL settings"),
-    ),
-    mistake(
-        "access-control-without-a-secret",
-        "Access control without the keys of an administrator",
-        b"accessControl:\n  enforced: true\n",
-        ("access-control-has-credentials", "accessControl.secretName", 2, "a Secret"),
     ),
     mistake(
         "access-control-of-version-5-2",

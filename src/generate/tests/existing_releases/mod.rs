@@ -120,6 +120,7 @@ fn charts_render_the_same_with_the_defaults_that_reuse_values_keeps() {
     for model in models() {
         let render = || -> Vec<String> {
             let rendered = made(model.chart, &helms()[0], root.path(), least(model), &[]);
+            let rendered = super::without_pin_state(&rendered);
             let lines = rendered
                 .lines()
                 .filter(|line| !line.contains("desired.json: "));

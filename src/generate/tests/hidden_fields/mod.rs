@@ -6,6 +6,7 @@ use super::{checkout, helms, made, sample, trees};
 
 /// What a release is made of beside what only says which values it was given.
 fn effect(rendered: &str) -> String {
+    let rendered = super::without_pin_state(rendered);
     let lines = rendered.lines().filter(|line| {
         let line = line.trim_start();
         !line.starts_with("desired.json")

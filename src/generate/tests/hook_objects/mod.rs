@@ -16,7 +16,7 @@ pub(super) struct Hook {
 }
 
 /// Renders the post-delete hooks, as Helm does when it has a cluster.
-const WITH_CLEANUP_HOOKS: &str = "platform: {uniqueObjects: Disabled}";
+const WITH_CLEANUP_HOOKS: &str = "{platform: {uniqueObjects: Disabled}, accessControl: {enforced: false}, connectionSecret: {enabled: false}}";
 
 /// What a rendering makes, in its order: hooks, and the kinds and names of what is none.
 pub(super) fn objects(rendered: &str) -> (Vec<Hook>, Vec<(String, String)>) {
@@ -138,13 +138,14 @@ fn who_plays_helms_hooks_in_another_order_finds_every_object_once() {
 fn a_jobs_time_follows_from_the_estimate() {
     let root = checkout();
     let mut given = Values::default();
+    given.brokers.replicas_per_group = 1;
     for (groups, seconds) in [(1, 3600), (8, 4440 + 1800 + 600), (32, 15960 + 1800 + 600)] {
         given.brokers.groups = groups;
         assert_eq!(given.deadline_seconds(), seconds);
         let values = serde_json::to_string(&given).unwrap();
         let rendered = render(&helms()[0], root.path(), &values);
         let line = format!("activeDeadlineSeconds: {seconds}\n");
-        // Of both Jobs, and of the two CronJobs that a person starts.
-        assert_eq!(rendered.matches(&line).count(), 4, "{groups} groups");
+        // Of three Jobs, and of the two CronJobs that a person starts.
+        assert_eq!(rendered.matches(&line).count(), 5, "{groups} groups");
     }
 }

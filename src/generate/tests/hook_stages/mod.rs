@@ -77,7 +77,12 @@ fn the_pre_install_job_runs_for_a_connection_secret_and_for_unbound_claims() {
                 .events(objects, "Job", "before")
                 .contains("pre-install")
         };
-        let kept = chart.render(json!({}), &[claim(json!({"volumeName": "pv"}))], &[]);
+        let unconnected = json!({"connectionSecret": {"enabled": false}});
+        let kept = chart.render(
+            unconnected.clone(),
+            &[claim(json!({"volumeName": "pv"}))],
+            &[],
+        );
         assert!(!prepares(&kept), "{}", chart.name);
         if chart.name != "rocketmq" {
             let own = json!({"authentication": {"source": "Secret", "secretName": "own"}});
@@ -91,7 +96,7 @@ fn the_pre_install_job_runs_for_a_connection_secret_and_for_unbound_claims() {
             chart.name
         );
         let undone = chart.render(
-            json!({}),
+            unconnected,
             &[claim(json!({"storageClassName": "typo"}))],
             &[],
         );

@@ -162,7 +162,7 @@ fn totals_include_optional_components_and_sidecars() {
         (
             "rocketmq",
             json!({"proxy": on, "controllers": on}),
-            [11, 1550, 6400, 90_112],
+            [13, 2050, 8448, 131_072],
         ),
         (
             "rocketmq",

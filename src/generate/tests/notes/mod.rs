@@ -6,7 +6,7 @@ use super::{checkout_with_notes, made, sampled_helms};
 const NOTES: [(&str, &str, &str, &str); 18] = [
     (
         "redis",
-        "",
+        "version: Redis 7.0",
         "WARNING: this release runs Redis 7.0",
         "gets no security fixes",
     ),
@@ -19,8 +19,8 @@ const NOTES: [(&str, &str, &str, &str); 18] = [
     (
         "rocketmq",
         "",
-        "2 groups with 1 replica each",
-        "--set nameServers.count=3 --timeout 26m",
+        "2 groups with 2 replicas each",
+        "--set nameServers.count=3 --timeout 34m",
     ),
     (
         "rocketmq",
@@ -32,7 +32,7 @@ const NOTES: [(&str, &str, &str, &str); 18] = [
         "rocketmq",
         "brokers: {drainMinutes: 90}",
         "for at most 90 minutes",
-        "--set brokers.groups=3 --timeout 116m",
+        "--set brokers.groups=3 --timeout 124m",
     ),
     (
         "rocketmq",

@@ -91,7 +91,8 @@ fn an_offering_is_its_base_chart_with_the_values_that_it_stands_for() {
                 let completed = completed.to_string();
                 let base = made(offering.base(), &program, root, &completed, &[]);
                 let [own, base] = [&own, &base].map(|rendered| {
-                    let lines = without_origin(rendered).into_iter();
+                    let rendered = super::without_pin_state(rendered);
+                    let lines = without_origin(&rendered).into_iter();
                     lines.map(without_manifests).collect::<Vec<_>>()
                 });
                 assert_eq!(own, base, "{name}: {values}");

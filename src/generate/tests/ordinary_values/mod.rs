@@ -71,6 +71,22 @@ pub(crate) fn render(chart: &str, program: &str, root: &Path, values: &str) -> V
     if let Some(Value::Array(manifests)) = expected.get_mut("extraManifests") {
         manifests.retain(|manifest| manifest["kind"] != "Secret");
     }
+    // The chart names the Secrets that it generates.
+    for (pointer, suffix) in [
+        ("/accessControl/secretName", "keys"),
+        ("/connectionSecret/accountSecretName", "application"),
+    ] {
+        if let Some(name) = expected
+            .pointer_mut(pointer)
+            .filter(|name| chart == "rocketmq" && **name == "")
+        {
+            let desired = stored(&objects, "desired.json");
+            let generated = format!("{}-{suffix}", desired["fullName"].as_str().unwrap());
+            if desired["values"].pointer(pointer).unwrap() == &generated {
+                *name = generated.into();
+            }
+        }
+    }
     assert_eq!(
         stored(&objects, "desired.json")["values"],
         expected,

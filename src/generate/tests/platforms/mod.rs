@@ -112,6 +112,36 @@ fn stateful_sets(objects: &[Value]) -> Vec<&Value> {
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn a_changed_default_is_refused_with_the_values_that_keep_the_pods() {
+    let root = checkout_with_cluster();
+    for chart in [
+        "rabbitmq",
+        "redis",
+        "redis-cluster",
+        "redis-sentinel",
+        "rocketmq",
+    ] {
+        let deploy = |installed: &[Value], mut values: Value| {
+            values["hook"] = json!({"image": {"repository": "team/hook"}});
+            deploy(root.path(), chart, installed, values)
+        };
+        let mut before = json!({});
+        for pin in midships_model::pins::of(chart) {
+            midships_model::condition::put(&mut before, pin.path, &pin.before());
+        }
+        let old = deploy(&[], before).unwrap();
+        let refusal = deploy(&old, json!({})).unwrap_err();
+        assert!(refusal.contains("defaults-changed: "), "{refusal}");
+        let lines: Vec<_> = refusal.lines().filter(|it| it.starts_with("  ")).collect();
+        let kept = deploy(&old, serde_yaml::from_str(&lines.join("\n")).unwrap()).unwrap();
+        assert_eq!(stateful_sets(&kept), stateful_sets(&old), "{chart}");
+        let new = deploy(&[], json!({})).unwrap();
+        assert!(deploy(&new, json!({})).is_ok(), "{chart}");
+    }
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn the_placeholder_is_refused_and_the_first_release_ignores_global_values() {
     let root = checkout_with_cluster();
     let deploy = |installed: &[Value], values| deploy(root.path(), "redis", installed, values);
@@ -147,11 +177,19 @@ fn the_placeholder_is_refused_and_the_first_release_ignores_global_values() {
             map["data"]["rendering.json"] = json!("{}");
             map["data"]["manifest.json"] = json!(json!({"legacyDefaults": is_legacy}).to_string());
         }
-        let upgraded = deploy(&deploy(&released, values.clone()).unwrap(), values.clone()).unwrap();
+        let mut values = values.clone();
+        values["hook"] = json!({"image": {"pullPolicy": "Never"}});
+        let upgraded = deploy(&deploy(&released, values.clone()).unwrap(), values).unwrap();
         let claims = stateful_sets(&upgraded)[0]["spec"]["volumeClaimTemplates"].to_string();
         assert_eq!(claims.matches("fast").count(), count);
     }
     values["platform"] = json!({"legacyDefaults": "Disabled"});
+    let refusal = deploy(&second, values.clone()).unwrap_err();
+    assert!(
+        refusal.contains("mirror.example/midships/hook"),
+        "{refusal}"
+    );
+    values["hook"] = json!({"image": {"repository": "mirror.example/midships/hook"}});
     let current = deploy(&second, values).unwrap();
     assert!(
         stateful_sets(&current)[0]
@@ -414,7 +452,7 @@ fn aliases_need_distinct_names_and_cannot_be_renamed() {
     fs::write(parent.join("Chart.yaml"), chart.to_string()).unwrap();
     fs::write(
         parent.join("values.yaml"),
-        "global: {imageRegistry: a.example}\ncache: {memory: null}",
+        "global: {imageRegistry: a.example}\ncache: {memory: null, hook: &own {image: {repository: team/hook}}}\nqueue: {hook: *own}",
     )
     .unwrap();
     for program in sampled_helms() {
@@ -459,7 +497,7 @@ fn aliases_need_distinct_names_and_cannot_be_renamed() {
         app.join("charts/redis"),
     )
     .unwrap();
-    let nested = json!({"queue": {"enabled": false}, "app": {"redis": {"nameOverride": "nested"}}});
+    let nested = json!({"queue": {"enabled": false}, "app": {"redis": {"nameOverride": "nested", "hook": {"image": {"repository": "team/hook"}}}}});
     assert_eq!(
         stateful_sets(&deploy(&one, nested.clone()).unwrap()).len(),
         2
@@ -470,6 +508,8 @@ fn aliases_need_distinct_names_and_cannot_be_renamed() {
         parent.join("charts/rabbitmq"),
     )
     .unwrap();
+    let mut nested = nested;
+    nested["rabbitmq"] = json!({"hook": {"image": {"repository": "team/hook"}}});
     assert_eq!(stateful_sets(&deploy(&one, nested).unwrap()).len(), 3);
 }
 

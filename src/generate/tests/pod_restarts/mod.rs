@@ -36,7 +36,7 @@ fn pod_templates_do_not_change_with_sizes_lists_or_the_hook_image() {
     for values in [
         "brokers: {image: {tag: 5.5.0}}",
         "brokers: {configuration: {autoCreateTopicEnable: true}}",
-        "brokers: {replication: Synchronous}",
+        "brokers: {replication: Asynchronous}",
     ] {
         assert_ne!(pod_of_first_broker(values), base, "{values}");
     }

@@ -6,7 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use midships_model::condition::{at, put};
 use midships_model::input::{DESIRED, HookInput};
+use midships_model::pins;
 use serde_json::Value;
 
 use super::ordinary_values::{parse, stored};
@@ -59,12 +61,18 @@ fn every_released_input_migrates_to_the_values_of_the_current_chart() {
         let current = rendered
             .entry((migrated.chart, read("values.yaml").unwrap()))
             .or_insert_with_key(|(chart, values)| {
+                let mut values: Value = serde_yaml::from_str(values).unwrap();
+                for pin in pins::of(chart) {
+                    if at(&values, pin.path).is_none() {
+                        put(&mut values, pin.path, &pin.before());
+                    }
+                }
                 let output = helm_on(
                     chart,
                     &helms()[1],
                     root.path(),
                     &["template", "shop"],
-                    values,
+                    &values.to_string(),
                 );
                 assert!(output.status.success(), "{}", text(&output.stderr));
                 stored(&parse(&text(&output.stdout)), DESIRED)["values"].take()

@@ -2,6 +2,7 @@
 #![cfg(test)]
 
 mod memory;
+mod pins;
 mod programs;
 mod rabbitmq;
 mod redis;

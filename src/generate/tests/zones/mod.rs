@@ -13,7 +13,7 @@ fn every_stateful_set_has_exactly_one_required_zone_constraint() {
         ("redis-cluster", own),
         ("rocketmq", "controllers: {enabled: true}"),
     ] {
-        let plain = made(chart, helm, root.path(), "{}", &[]);
+        let plain = made(chart, helm, root.path(), "spreadOverNodes: false", &[]);
         assert!(
             !plain.contains("topologySpreadConstraints") && !plain.contains("endpointslices"),
             "{chart}"
@@ -28,8 +28,10 @@ fn every_stateful_set_has_exactly_one_required_zone_constraint() {
             .split("\n---")
             .filter(|object| object.contains("\nkind: StatefulSet\n"))
         {
-            let counts = ["minDomains: 3", "DoNotSchedule"].map(|text| set.matches(text).count());
-            assert_eq!(counts, [1, 1], "{set}");
+            // The other required constraint spreads the copies over the nodes.
+            let counts = ["minDomains: 3", "nodeTaintsPolicy: Honor", "DoNotSchedule"]
+                .map(|text| set.matches(text).count());
+            assert!(counts[0] == 1 && counts[1] >= 1 && counts[2] == 2, "{set}");
         }
     }
 }

@@ -484,6 +484,7 @@ fn ingress(draft: &mut ValuesDraft, key: &InputKey, group: &str) {
     }
     draft.defer("ingress.enabled", true, &key.child("enabled"));
     apply(draft, key, INGRESS, group);
+    super::allow_plaintext_ingress(draft, key);
     for assignment in &mut draft.assignments[first..] {
         assignment.is_deferred = true;
     }

@@ -169,6 +169,7 @@ fn ingress(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     draft.copy("ingress.host", &key.at("hosts.0.host").or("rabbitmq.local"));
     draft.defer("ingress.enabled", true, &key.child("enabled"));
     apply(draft, key, INGRESS, "");
+    super::allow_plaintext_ingress(draft, key);
     for assignment in &mut draft.assignments[first..] {
         assignment.is_deferred = true;
     }

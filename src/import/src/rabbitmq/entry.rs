@@ -96,6 +96,34 @@ impl<'a> TopologyEntry<'a> {
     }
 }
 
+/// Declares `/` with the default type `classic` if it has such queues. A new cluster would reject the clients that declare them
+/// without a type.
+pub(crate) fn keep_classic_default(draft: &mut ValuesDraft) {
+    let entries = |list: &'static str| {
+        draft
+            .assignments
+            .iter()
+            .filter(move |it| it.field == list)
+            .map(|it| &it.value)
+    };
+    let is_classic = |queue: &Value| {
+        queue["type"] == "classic" && queue["vhost"].as_str().is_none_or(|it| it == "/")
+    };
+    if entries("topology.queues[]").any(is_classic)
+        && entries("topology.vhosts[]").all(|it| it["name"] != "/")
+        && draft
+            .get("tuning.configuration/default_queue_type")
+            .is_null()
+    {
+        let vhost = json!({"name": "/", "defaultQueueType": "classic"});
+        draft.assume(
+            "topology.vhosts[]",
+            vhost,
+            "clients may declare its classic queues without a type",
+        );
+    }
+}
+
 /// Encodes a name as a valid Secret key. Different names give different keys.
 pub(super) fn secret_key(name: &str) -> String {
     name.chars()

@@ -216,7 +216,7 @@ impl RedisConfig {
 
     /// Maps the directives. Resources and storage must be mapped first.
     pub(crate) fn apply(mut self, draft: &mut ValuesDraft) {
-        let version = Version::deserialize(draft.get("version")).unwrap_or(Version::RECOMMENDED);
+        let version = Version::deserialize(draft.get("version")).unwrap_or(Version::DEFAULT);
         self.persistence(draft, version);
         let (password, file) = (self.take_last("requirepass"), self.take_last("aclfile"));
         accounts::import(draft, &password, &self.take("user"), &file);

@@ -96,8 +96,8 @@ fn local_only_reason(
 }
 
 /// Sets `version` in the generated values, and returns the imported server's major and minor
-/// version. Unless the user states it, this is the earliest version, from Redis 8.2 or Valkey 9.0
-/// on, that recognizes the most directives in the file.
+/// version. Unless the user states it, this is the default or the earliest version, from Redis 8.2 or
+/// Valkey 9.0 on, that recognizes the most directives in the file.
 fn version(
     draft: &mut ValuesDraft,
     context: &ImportContext<'_>,
@@ -118,7 +118,7 @@ fn version(
         let wanted = &context.server_version;
         let (major, minor) = version.number();
         if wanted.is_empty() {
-            (major, minor) >= (8, 2)
+            *version == Version::DEFAULT || (major, minor) >= (8, 2)
         } else {
             wanted.iter().zip([major, minor]).all(|(a, b)| *a == b)
         }
@@ -146,7 +146,7 @@ fn version(
     } else {
         Product::Redis
     };
-    let assumed = best.map_or((8, 2), Version::number);
+    let assumed = best.unwrap_or(Version::DEFAULT).number();
     let series = context.set_version(draft, product, &InputKey::default(), None, assumed);
     // Turn lazy freeing off to match the imported server's default. Only Valkey 8 and later free
     // memory in the background by default, as the chart does.

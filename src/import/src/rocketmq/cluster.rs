@@ -130,7 +130,16 @@ fn raise_versions_for_acl(draft: &mut ValuesDraft) {
         [4, ..] => draft.get("brokers.replicasPerGroup") == 0,
         ref stated => stated >= &[5, 3, 3][..],
     };
-    if draft.get("accessControl.enforced") == true && !has_acl {
+    let uses_acl = draft.assigned("accessControl.secretName").is_some();
+    if !uses_acl && has_acl {
+        draft.step("The release enforces generated keys. Give the clients those of its connection Secret before the move; see docs/rocketmq/migrate.md.");
+    } else if !uses_acl {
+        draft.adjust(
+            "accessControl.enforced",
+            false,
+            "ACL needs RocketMQ 5.3.3 or later, or 4 without replicas",
+        );
+    } else if !has_acl {
         for tag in &tags {
             if draft.assigned(tag).is_some() {
                 draft.adjust(

@@ -146,7 +146,7 @@ fn an_export_that_kubernetes_cannot_store_keeps_what_fits() {
         let bindings: Vec<_> = (0..count).map(|index| json!({"source": "amq.topic", "vhost": "/", "destination": "a", "routing_key": key(index)})).collect();
         imported(&json!({"rabbit_version": "4.1.3", "queues": [{"name": "a", "vhost": "/"}], "bindings": bindings}).to_string())
             .unsupported(&["bindings"])
-            .has("topology: {queues: [{name: a, vhost: /, type: classic}]}");
+            .has("topology.queues: [{name: a, vhost: /, type: classic}]");
     }
 }
 

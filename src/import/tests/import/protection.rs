@@ -65,9 +65,8 @@ const DIRECTIVES: &[(&str, &str)] = &[
 /// A value of the result, or else the chart's default. Fails if the chart has no such field.
 fn effective(outcome: &Outcome, pointer: &str) -> Value {
     outcome.values.pointer(pointer).cloned().unwrap_or_else(|| {
-        let (root, chart) = (env!("CARGO_MANIFEST_DIR"), outcome.report.chart);
-        let defaults = std::fs::read_to_string(format!("{root}/../../charts/{chart}/values.yaml"));
-        yaml(&defaults.unwrap()).pointer(pointer).unwrap().clone()
+        let description = midships_model::charts::description(outcome.report.chart).unwrap();
+        description.defaults().pointer(pointer).unwrap().clone()
     })
 }
 
@@ -267,9 +266,9 @@ fn a_file_that_admits_only_its_own_host_gets_a_password() {
 #[test]
 #[should_panic(expected = "it is open")]
 fn a_rocketmq_result_without_acl_fails_the_assertion() {
-    assert_protected(&imported(
-        "{kind: NameService, metadata: {name: a}, spec: {size: 2}}",
-    ));
+    let mut outcome = imported("{kind: NameService, metadata: {name: a}, spec: {size: 2}}");
+    outcome.values["accessControl"]["enforced"] = false.into();
+    assert_protected(&outcome);
 }
 
 #[test]

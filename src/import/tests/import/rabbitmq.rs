@@ -24,7 +24,7 @@ fn bitnami_values() {
         .unsupported(&["clustering.forceBoot", "extraPlugins[rabbitmq_homemade]"]);
     assert_eq!(
         outcome.cutover["ingress"],
-        yaml("{enabled: true, host: mq.example.org}")
+        yaml("{enabled: true, host: mq.example.org, allowPlaintext: true}")
     );
 }
 
@@ -42,6 +42,7 @@ fn operator_defaults_and_definitions_are_combined() {
         server.resources.limits.memory: 2Gi
         persistence.storage.size: 10Gi
         authentication.secretName: rabbitmq-default-user-imported
+        topology.vhosts: [{name: /, defaultQueueType: classic}]
         topology.queues: [{name: jobs, vhost: /, type: classic}]",
         );
 }

@@ -166,7 +166,7 @@ fn spotahome_selectors_are_rewritten() {
 fn a_directive_that_stops_the_server_is_left_out_or_selects_the_server() {
     imported("maxheap 1gb\nloglevel loud\nlocale-collate de_DE\nhz 20")
         .unsupported(&["conf[maxheap]", "conf[loglevel]", "conf[locale-collate]"])
-        .has("{version: Redis 8.2, tuning.configuration: {hz: '20'}}");
+        .has("{version: Redis 7.2, tuning.configuration: {hz: '20'}}");
     imported("extended-redis-compatibility yes")
         .unsupported(&[])
         .has("version: Valkey 9.0");

@@ -168,6 +168,18 @@ pub struct Restore {
     #[schemars(extend("x-title-zh" = "普通文件", "x-help-zh" = "不使用备份而恢复这些文件，路径相对于来源的前缀，如 Redis 的 dump.rdb。可经 gzip 或 zstd 压缩及 age 加密。"))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-level" = "advanced", "x-mutability" = "online"))]
     pub files: Vec<String>,
+    /// Restore plain files although a range of hash slots has no keys, which usually means that the file of a shard is missing.
+    #[schemars(title = "Allow missing slots", with = "bool")]
+    #[schemars(extend("x-title-zh" = "允许缺少槽", "x-help-zh" = "即使一段哈希槽中没有任何键也恢复普通文件。这种情况通常表示缺少某个分片的文件。"))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-level" = "expert", "x-mutability" = "online", "x-since" = "0.8.0"))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub allow_missing_slots: Option<bool>,
+    /// Also restore shovels and federation upstreams. They start at once, and take messages from their sources.
+    #[schemars(title = "Restore shovels and federation", with = "bool")]
+    #[schemars(extend("x-title-zh" = "恢复 Shovel 和联邦", "x-help-zh" = "同时恢复 Shovel 和联邦上游。它们会立即启动，并从源端取走消息。"))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.8.0"))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub links: Option<bool>,
     /// Secret whose key `identity` holds the age private key. Required for an encrypted backup.
     #[schemars(title = "Private key Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
     #[schemars(extend("x-title-zh" = "私钥 Secret", "x-help-zh" = "键 identity 中存有 age 私钥的 Secret。恢复加密的备份时必填。"))]
@@ -188,6 +200,8 @@ impl Default for Restore {
             release: String::new(),
             backup: "latest".to_owned(),
             files: Vec::new(),
+            allow_missing_slots: None,
+            links: None,
             identity_secret_name: String::new(),
             timeout_minutes: 60,
         }

@@ -67,10 +67,16 @@ pub struct NetworkPolicy {
     #[schemars(title = "Enable network policies")]
     #[schemars(extend("x-title-zh" = "启用网络策略", "x-help-zh" = "是否创建网络策略。启用后只有集群内的 Pod 可以连接（对外开放的服务器除外），复制端口仅限本 Release 的 Pod。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub enabled: bool,
-    /// Clients that may connect, selected by namespace and pod labels or by CIDR. Leave empty to allow all pods in the cluster.
+    /// Clients that may connect, selected by namespace and pod labels or by CIDR. Leave empty to allow all pods in the cluster, or for
+    /// RocketMQ, in the release's namespace.
     #[schemars(title = "Allowed clients")]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "允许的客户端", "x-help-zh" = "可以连接的客户端，按命名空间标签、Pod 标签或 CIDR 选择。留空表示集群内所有 Pod。", "x-level" = "advanced", "x-mutability" = "online"))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "允许的客户端", "x-help-zh" = "可以连接的客户端，按命名空间标签、Pod 标签或 CIDR 选择。留空表示集群内所有 Pod。RocketMQ 留空时只允许本命名空间。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub clients: Vec<NetworkClient>,
+    /// Other namespaces whose pods may connect. `*` admits all; with `clients`, it admits only the pods of midships releases.
+    #[schemars(title = "Other namespaces", with = "Vec<String>", inner(regex(pattern = r"^(\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?)$"), length(max = 63)), extend("uniqueItems" = true))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "其他命名空间", "x-help-zh" = "允许连接的其他命名空间。* 表示全部；同时设置了 clients 时，* 只放行 midships Release 的 Pod。", "x-level" = "basic", "x-mutability" = "online", "x-since" = "0.8.0"))]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub namespaces: Option<Vec<String>>,
     /// Egress rules, for namespaces that deny egress by default.
     #[schemars(title = "Egress")]
     #[schemars(extend("x-title-zh" = "出站规则", "x-help-zh" = "出站规则，用于默认拒绝出站流量的命名空间。"))]
@@ -111,6 +117,7 @@ impl Default for NetworkPolicy {
         Self {
             enabled: true,
             clients: Vec::new(),
+            namespaces: None,
             egress: Egress::default(),
         }
     }

@@ -59,6 +59,12 @@ pub struct ServerChartValues {
     #[schemars(title = "Cluster Autoscaler")]
     #[schemars(extend("x-title-zh" = "Cluster Autoscaler", "x-help-zh" = "允许 Cluster Autoscaler 驱逐带有临时 emptyDir 卷的 Pod，数据未持久化的 Pod 除外。Auto 适用于单机 Redis 之外的所有 Chart。", "x-since" = "0.6.0", "x-level" = "expert", "x-mutability" = "restart"))]
     pub cluster_autoscaler: PlatformAdaptationMode,
+    /// Require that copies of the same data, and voting members, are spread evenly over the usable nodes. A single node is still
+    /// enough. When false, that is only preferred. It applies where anti-affinity is `Soft`.
+    #[schemars(title = "Spread over nodes", with = "bool")]
+    #[schemars(extend("x-title-zh" = "跨节点分布", "x-help-zh" = "要求同一份数据的各个拷贝以及参与投票的成员均匀分布在可用节点上，只有一个节点时也能安装。关闭时仅作为偏好。反亲和性为 Soft 时生效。", "x-since" = "0.8.0", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub spread_over_nodes: Option<bool>,
 }
 
 impl Default for ServerChartValues {
@@ -77,6 +83,7 @@ impl Default for ServerChartValues {
             pod_disruption_budget: DisruptionBudget::default(),
             minimum_volume_size: ByteQuantity("0Gi".to_owned()),
             cluster_autoscaler: PlatformAdaptationMode::Auto,
+            spread_over_nodes: Some(true),
         }
     }
 }
@@ -113,12 +120,18 @@ pub struct ConnectionSecret {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub user: Option<String>,
-    /// Secret with the `accessKey` and `secretKey` of an application's account. Leave empty for the administrator.
+    /// Secret with the `accessKey` and `secretKey` of an application's account. Leave empty for the generated user.
     #[schemars(title = "Account Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
-    #[schemars(extend("x-widget" = "secret", "x-visible-if" = ".enabled == true", "x-title-zh" = "账号 Secret", "x-help-zh" = "包含应用账号的 accessKey 和 secretKey 的 Secret。留空则为管理员。", "x-level" = "basic", "x-mutability" = "online", "x-since" = "0.3.0"))]
+    #[schemars(extend("x-widget" = "secret", "x-visible-if" = ".enabled == true", "x-title-zh" = "账号 Secret", "x-help-zh" = "包含应用账号的 accessKey 和 secretKey 的 Secret。留空则使用生成的用户。", "x-level" = "basic", "x-mutability" = "online", "x-since" = "0.3.0"))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub account_secret_name: Option<String>,
+    /// Without an account Secret, generate a user that may use every topic and group. When false, and on RocketMQ 4, the Secret has the
+    /// administrator's keys.
+    #[schemars(title = "Generate an application user", with = "bool")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "生成应用用户", "x-help-zh" = "未指定账号 Secret 时，生成一个可使用所有主题和消费组的用户。关闭时以及在 RocketMQ 4 上，Secret 中为管理员的密钥。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.8.0"))]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub generate_user: Option<bool>,
 }
 
 /// The `PodDisruptionBudget` of each component.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// The name suffix of the Job that creates the generated Secrets during an install, and of its service account, Role and binding.
 pub const INIT_PASSWORD: &str = "init-password";
@@ -21,6 +22,10 @@ pub struct RenderTimeInput {
     /// Whether applying the release's manifests may create Secrets and other objects that the
     /// values refer to.
     pub creates_secrets: bool,
+    /// The [pinned](crate::pins) fields that the user has not set.
+    pub defaulted: BTreeSet<String>,
+    /// The patch release that the chart has chosen for the servers, if any.
+    pub exact_tag: Option<String>,
     /// The content of the connection Secret, if the values enable it.
     pub connection: Option<ConnectionSecretContent>,
     /// The full names of all midships charts in the release.

@@ -44,7 +44,8 @@ pub(crate) const SECTIONS: &str = "\
     channel_tx_message_max classic_queue cluster_exchange_limit cluster_formation \
     cluster_keepalive_interval cluster_name cluster_partition_handling cluster_queue_limit \
     cluster_tags collect_statistics collect_statistics_interval connection_max \
-    consumer_disconnected_timeout consumer_max_per_channel consumer_timeout credential_validator \
+    consumer_disconnected_timeout consumer_max_per_channel consumer_timeout \
+    consumer_timeout_response credential_validator \
     credentials_obfuscation default_limits default_pass default_permissions default_policies \
     default_queue_type default_user default_user_tags default_users default_vhost \
     default_worker_pool_size definitions delegate_count deprecated_features disk_free_limit \
@@ -55,10 +56,10 @@ pub(crate) const SECTIONS: &str = "\
     message_store_shutdown_timeout metadata_store mirroring_sync_batch_size \
     mirroring_sync_max_throughput mnesia_table_loading_retry_limit \
     mnesia_table_loading_retry_timeout motd_file mqtt net_ticktime node_tags num_acceptors \
-    password_hashing_module prevent_startup_if_node_was_reset product prometheus proxy_protocol \
+    password_hashing_module policies prevent_startup_if_node_was_reset product prometheus proxy_protocol \
     queue_index_embed_msgs_below queue_leader_locator queue_master_locator queue_types \
     quorum_queue raft ranch_connection_max reverse_dns_lookups runtime_parameters \
-    session_max_per_connection shovel socket_writer ssl_allow_poodle_attack ssl_cert_login_from \
+    session_max_per_connection shovel socket_writer sole_connection ssl_allow_poodle_attack ssl_cert_login_from \
     ssl_cert_login_san_index ssl_cert_login_san_type ssl_handshake_timeout ssl_options stomp \
     stream sysmon_handler tcp_listen_options total_memory_available_override_value tracing \
     trust_store vhost_max vhost_restart_strategy vm_memory_calculation_strategy \

@@ -72,6 +72,18 @@ pub struct Migration {
     #[schemars(extend("x-title-zh" = "允许不同的队列类型", "x-help-zh" = "接受队列类型与源集群不同的已有队列和虚拟主机，如以仲裁队列代替经典队列。"))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-level" = "expert", "x-mutability" = "online"))]
     pub allow_type_change: bool,
+    /// Accept that classic queues which are mirrored on the source have one copy here.
+    #[schemars(title = "Allow unreplicated queues")]
+    #[schemars(extend("x-title-zh" = "允许队列只有一个副本", "x-help-zh" = "接受源集群中带镜像的经典队列在此处只有一个副本。"))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-level" = "expert", "x-mutability" = "online", "x-since" = "0.8.0"))]
+    #[serde(default)]
+    pub allow_single_copy: bool,
+    /// Move the queues' messages although the source may hold delayed or MQTT retained messages, which stay there.
+    #[schemars(title = "Leave delayed and retained messages")]
+    #[schemars(extend("x-title-zh" = "不迁移延迟消息和保留消息", "x-help-zh" = "即使源集群可能存有延迟消息或 MQTT 保留消息，也迁移队列中的消息。前两类消息会留在源集群。"))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-level" = "expert", "x-mutability" = "online", "x-since" = "0.8.0"))]
+    #[serde(default)]
+    pub leave_plugin_messages: bool,
     /// Finish even if clients are still connected to the source. Messages that they publish later stay there.
     #[schemars(title = "Ignore connected clients")]
     #[schemars(extend("x-title-zh" = "忽略仍连接的客户端", "x-help-zh" = "即使仍有客户端连接源集群也结束迁移。它们之后发布的消息会留在源集群。"))]
@@ -98,6 +110,8 @@ impl Default for Migration {
             vhosts: Vec::new(),
             skip_queues: Vec::new(),
             allow_type_change: false,
+            allow_single_copy: false,
+            leave_plugin_messages: false,
             ignore_clients: false,
             timeout_minutes: 30,
         }

@@ -41,7 +41,10 @@ fn assess_version(old: &Values, new: &Values, assessment: &mut UpgradeAssessment
                 "此升级跳过了必经版本，请先升级到 4.2。",
             ),
         );
-    } else if !new.version.supports_mnesia() && !new.feature_flags.khepri {
+    } else if old.version.supports_mnesia()
+        && !new.version.supports_mnesia()
+        && !new.feature_flags.khepri
+    {
         assessment.warn(
             Precondition,
             &["version"],
@@ -51,7 +54,10 @@ fn assess_version(old: &Values, new: &Values, assessment: &mut UpgradeAssessment
             ),
         );
     }
-    if new.version >= Version::V4_3 && !new.tuning.permit_deprecated_features {
+    if old.version < Version::V4_3
+        && new.version >= Version::V4_3
+        && !new.tuning.permit_deprecated_features
+    {
         assessment.warn(
             Downtime,
             &["version", "tuning.permitDeprecatedFeatures"],

@@ -182,11 +182,15 @@ pub struct Ingress {
     #[schemars(title = "Host", regex(pattern = HOST_OR_EMPTY_PATTERN), length(max = 253))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-required" = true, "x-title-zh" = "主机名", "x-help-zh" = "管理界面的主机名。", "x-level" = "basic", "x-mutability" = "online"))]
     pub host: String,
-    /// Secret with the certificate for the host. Leave empty only if TLS is terminated elsewhere, because requests carry
-    /// passwords.
+    /// Secret with the certificate for the host. It is required unless plaintext is allowed, because requests carry passwords.
     #[schemars(title = "TLS Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-widget" = "secret", "x-title-zh" = "TLS Secret", "x-help-zh" = "保存该主机名证书的 Secret。请求中含有密码，仅当 TLS 在别处终止时才可留空。", "x-level" = "basic", "x-mutability" = "online"))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-widget" = "secret", "x-title-zh" = "TLS Secret", "x-help-zh" = "保存该主机名证书的 Secret。请求中含有密码，因此除非允许明文，否则必填。", "x-level" = "basic", "x-mutability" = "online"))]
     pub tls_secret_name: String,
+    /// Allow an Ingress without a certificate, for example if TLS is terminated in front of it.
+    #[schemars(title = "Allow plaintext")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "允许明文", "x-help-zh" = "允许 Ingress 不配置证书，例如 TLS 已在其前端终止时。", "x-level" = "basic", "x-mutability" = "online", "x-since" = "0.8.0"))]
+    #[serde(default)]
+    pub allow_plaintext: bool,
     /// Ingress annotations, used to configure the ingress controller.
     #[schemars(title = "Annotations", schema_with = "annotations_schema")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "注解", "x-help-zh" = "Ingress 的注解，用于配置其控制器。", "x-level" = "advanced", "x-mutability" = "online"))]

@@ -29,6 +29,9 @@ fn downgrades_and_skipped_versions_are_refused() {
     for (old, new, effect) in [
         ("3.13", "4.2", ChangeEffect::Restart),
         ("4.2", "4.3", ChangeEffect::Restart),
+        ("4.2", "4.4", ChangeEffect::Restart),
+        ("4.3", "4.4", ChangeEffect::Restart),
+        ("4.1", "4.4", ChangeEffect::Refused),
         ("3.13", "4.3", ChangeEffect::Refused),
         ("4.1", "4.3", ChangeEffect::Refused),
         ("4.1", "4.0", ChangeEffect::Refused),

@@ -38,9 +38,9 @@ const fn number<const N: u32>() -> u32 {
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Topology {
-    /// Virtual hosts in addition to `/`. Removing an entry keeps the virtual host and its messages.
+    /// Virtual hosts to create. List `/` only to choose its default queue type. Removing an entry keeps the virtual host and its messages.
     #[schemars(title = "Virtual hosts")]
-    #[schemars(extend("x-title-zh" = "虚拟主机", "x-help-zh" = "除 / 之外的虚拟主机。移除条目不会删除虚拟主机及其消息。", "x-level" = "advanced", "x-mutability" = "online"))]
+    #[schemars(extend("x-title-zh" = "虚拟主机", "x-help-zh" = "要创建的虚拟主机。仅在需要指定默认队列类型时才列出 /。移除条目不会删除虚拟主机及其消息。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub vhosts: Vec<Vhost>,
     /// Application users, with passwords from Secrets. Removing an entry deletes the user.
     #[schemars(title = "Users")]
@@ -418,11 +418,11 @@ pub struct Queue {
     #[schemars(title = "Arguments", schema_with = "arguments::schema")]
     #[schemars(extend("x-title-zh" = "参数", "x-help-zh" = "可选参数，如 x-message-ttl。"))]
     pub arguments: PassThroughObject,
-    /// Redeliveries after which a quorum queue dead-letters or drops a message (`x-delivery-limit`). -1 means no limit. 0 keeps the
-    /// default, which is 20 from RabbitMQ 4.0.
+    /// Redeliveries after which a quorum queue dead-letters or drops a message (`x-delivery-limit`). -1 means no limit. 0 means 20
+    /// with a dead-letter target, and otherwise the default of the cluster, which in a new one is no limit.
     #[serde(default)]
     #[schemars(title = "Delivery limit", range(min = -1, max = 1_000_000))]
-    #[schemars(extend("x-title-zh" = "投递次数上限", "x-help-zh" = "仲裁队列重新投递多少次后将消息转为死信或丢弃（x-delivery-limit）。-1 表示不限。0 表示默认值，自 RabbitMQ 4.0 起为 20。"))]
+    #[schemars(extend("x-title-zh" = "投递次数上限", "x-help-zh" = "仲裁队列重新投递多少次后将消息转为死信或丢弃（x-delivery-limit）。-1 表示不限。0 表示：有死信目标时为 20，否则使用集群的默认值（新建集群不限次数）。"))]
     pub delivery_limit: i32,
     /// Declared exchange that receives rejected and expired messages, and those over the delivery limit. Without one, they are dropped.
     #[serde(default)]

@@ -46,9 +46,9 @@ pub const STOP_SECONDS: u32 = 180;
 #[schemars(deny_unknown_fields)]
 #[schemars(transform = reworded, transform = restarts::rabbitmq)]
 pub struct Values {
-    /// RabbitMQ release series. Downgrades are refused, and 4.3 can be reached only from 4.2.
+    /// RabbitMQ release series. Downgrades are refused, and an upgrade beyond 4.2 must start from 4.2 or later.
     #[schemars(title = "Version")]
-    #[schemars(extend("x-title-zh" = "版本", "x-help-zh" = "RabbitMQ 的版本系列。不能降级，且只能从 4.2 升级到 4.3。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "版本", "x-help-zh" = "RabbitMQ 的版本系列。不能降级，且升级到 4.2 之后的版本须从 4.2 或更高版本开始。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub version: Version,
     /// Number of RabbitMQ nodes: 1, 3, 5 or 7. The cluster is available while a majority is running.
     #[schemars(title = "Nodes", range(min = 1, max = MAX_REPLICAS))]
@@ -262,6 +262,7 @@ impl Default for Values {
                 image: ServerImage {
                     repository: String::new(),
                     tag: String::new(),
+                    exact_tag: true,
                     pull_policy: PullPolicy::IfNotPresent,
                 },
                 resources: resources("250m", "512Mi", "1Gi"),
@@ -324,7 +325,10 @@ impl Default for Values {
             zones: Zones::default(),
             self_healing: SelfHealing::default(),
             backup: Backup::default(),
-            restore: Restore::default(),
+            restore: Restore {
+                links: Some(false),
+                ..Restore::default()
+            },
             migration: Migration::default(),
             agent: Agent {
                 resources: resources("10m", "16Mi", "64Mi"),

@@ -51,6 +51,7 @@ use self::tuning::Tuning;
 use crate::fields::defaults::{image, resources, storage};
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::restarts;
+use crate::fields::servers::ServerChartValues;
 use crate::fields::{PullPolicy, reword};
 use crate::redis::replication::Replication;
 use crate::redis::takeover::TakeoverSettings;
@@ -95,6 +96,9 @@ redis_values! {
     }
     backup: RedisBackup,
     tuning: Tuning::default(),
+    // The volume is the only copy. With replicas, a failover loses the last writes whatever the disk has.
+    persistence: Persistence { flush: FsyncPolicy::Always, ..Persistence::default() },
+    shared: ServerChartValues { spread_over_nodes: None, ..ServerChartValues::default() },
 
     impl ServerValues {
         /// The estimate allows time for one restart of the server.
@@ -145,6 +149,7 @@ impl Default for Server {
             image: ServerImage {
                 repository: String::new(),
                 tag: String::new(),
+                exact_tag: true,
                 pull_policy: PullPolicy::IfNotPresent,
             },
             resources: resources("100m", "512Mi", "1Gi"),
@@ -183,7 +188,7 @@ impl Default for Metrics {
     fn default() -> Self {
         Self {
             enabled: false,
-            image: image("oliver006/redis_exporter", "v1.67.0"),
+            image: image("oliver006/redis_exporter", "v1.101.1"),
             resources: resources("10m", "32Mi", "128Mi"),
             service_monitor: ServiceMonitor {
                 enabled: false,

@@ -33,6 +33,12 @@ pub struct ExternalAccess {
     #[schemars(title = "Allowed source ranges", inner(regex(pattern = RANGE_PATTERN), length(max = 49)), length(max = 64), extend("uniqueItems" = true))]
     #[schemars(extend("x-visible-if" = ".type == LoadBalancer", "x-title-zh" = "允许的来源网段", "x-help-zh" = "负载均衡器允许的客户端地址段，如 192.0.2.0/24（loadBalancerSourceRanges）。留空表示不限制。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub source_ranges: Vec<String>,
+    /// With source ranges, give the load balancer no node ports, which would bypass them (`allocateLoadBalancerNodePorts`). Disable it
+    /// if your load balancer reaches the pods through node ports.
+    #[schemars(title = "No NodePorts with source ranges")]
+    #[schemars(extend("x-visible-if" = ".type == LoadBalancer", "x-title-zh" = "限制来源时不分配 NodePort", "x-help-zh" = "设置来源网段后不为负载均衡器分配 NodePort，以免绕过该限制（allocateLoadBalancerNodePorts）。负载均衡器经 NodePort 访问 Pod 时请关闭。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.8.0"))]
+    #[serde(default)]
+    pub omit_node_ports: bool,
     /// Service annotations, for example to configure a cloud load balancer.
     #[schemars(title = "Service annotations", schema_with = "annotations_schema")]
     #[schemars(extend("x-visible-if" = ".type in [NodePort, LoadBalancer]", "x-title-zh" = "Service 注解", "x-help-zh" = "Service 的注解，例如用于配置云负载均衡器。", "x-level" = "advanced", "x-mutability" = "online"))]
@@ -47,6 +53,7 @@ impl Default for ExternalAccess {
             tls_node_port: 0,
             load_balancer_class: String::new(),
             source_ranges: Vec::new(),
+            omit_node_ports: true,
             annotations: BTreeMap::new(),
         }
     }

@@ -46,6 +46,12 @@ pub struct ServerImage {
     #[schemars(title = "Tag", regex(pattern = TAG_OR_EMPTY_PATTERN))]
     #[schemars(extend("x-title-zh" = "标签", "x-help-zh" = "镜像标签，可附加摘要；留空则由 version 得出。其主版本号和次版本号须与 version 一致。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub tag: String,
+    /// Run the newest patch release that this chart knows, on every node. When false, each node runs whichever patch it has cached
+    /// for the series. It has no effect if the repository or the tag is set.
+    #[schemars(title = "Exact patch tag")]
+    #[schemars(extend("x-title-zh" = "使用确切的补丁标签", "x-help-zh" = "所有节点都运行本 Chart 已知的最新补丁版本。关闭时，各节点运行其缓存的该系列任意补丁版本。设置了镜像仓库或标签时不起作用。", "x-level" = "advanced", "x-mutability" = "restart", "x-since" = "0.8.0"))]
+    #[serde(default)]
+    pub exact_tag: bool,
     /// When the kubelet pulls the image (`imagePullPolicy`).
     #[schemars(title = "Pull policy")]
     #[schemars(extend("x-title-zh" = "拉取策略", "x-help-zh" = "kubelet 何时拉取镜像（imagePullPolicy）。", "x-level" = "expert", "x-mutability" = "restart"))]

@@ -50,14 +50,14 @@ pub(crate) const TEXT_IS_PRINTABLE: Rule = text::text_is_printable(&[
 
 /// Implements `ChartValues` for the `Values` of a Redis chart.
 macro_rules! chart_values {
-    ($chart:expr, $rules:expr, $risks:path) => {
+    ($chart:expr, $rules:expr, $risks:path $(, $advisory:expr)*) => {
         impl $crate::model::ChartValues for Values {
             const CHART: &'static str = $chart;
             const RULES: &'static [&'static [$crate::rules::Rule]] = $rules;
             const SERVERS: Option<&'static $crate::definition::ServerDefinition> =
                 Some(&super::definition::SERVERS);
             const ADVISORIES: &'static [$crate::rules::Rule] =
-                &[$crate::redis::image_rules::image_matches_version::<Self>()];
+                &[$crate::redis::image_rules::image_matches_version::<Self>() $(, $advisory)*];
 
             fn helper(&self, name: &str) -> Option<u64> {
                 $crate::redis::rules_of_servers::helpers(self, name)

@@ -17,6 +17,8 @@ macro_rules! redis_values {
         }
         backup: $backup:ty,
         tuning: $tuning:expr,
+        persistence: $persistence:expr,
+        shared: $shared:expr,
         impl ServerValues { $($method:item)* }
     ) => {
         #[derive(Clone, Debug, serde::Deserialize, Eq, schemars::JsonSchema, PartialEq, serde::Serialize)]
@@ -116,7 +118,7 @@ macro_rules! redis_values {
         impl Default for Values {
             fn default() -> Self {
                 Self {
-                    version: $crate::redis::version::Version::Redis7_0,
+                    version: $crate::redis::version::Version::DEFAULT,
                     image_registry: String::new(),
                     image_pull_secrets: Vec::new(),
                     $($domain: $domain_default,)*
@@ -124,7 +126,7 @@ macro_rules! redis_values {
                     common_annotations: std::collections::BTreeMap::new(),
                     $($topology: $topology_default,)*
                     memory: $crate::redis::server::Memory::default(),
-                    persistence: $crate::redis::persistence::Persistence::default(),
+                    persistence: $persistence,
                     tuning: $tuning,
                     authentication: $crate::redis::authentication::Authentication::default(),
                     tls: $crate::redis::tls::Tls::default(),
@@ -136,9 +138,9 @@ macro_rules! redis_values {
                     $($sites: $sites_default,)*
                     self_healing: $crate::fields::self_healing::SelfHealing::default(),
                     backup: <$backup>::default(),
-                    restore: $crate::backup::Restore::default(),
+                    restore: $crate::backup::Restore { allow_missing_slots: Some(false), ..Default::default() },
                     hook: $crate::fields::defaults::hook(),
-                    shared: $crate::fields::servers::ServerChartValues::default(),
+                    shared: $shared,
                     log_files: $crate::fields::servers::LogFiles::default(),
                     allow_unsafe_streams: false,
                 }

@@ -5,7 +5,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::rules::{Finding, Severity};
+use crate::rules::Finding;
+use crate::support::SeriesSupport;
 
 /// The first RDB version that only Valkey reads. Versions from [`FIRST_OF_REDIS`] up to this one, exclusive, are read only by Redis.
 const FIRST_OF_VALKEY: u32 = 80;
@@ -17,15 +18,14 @@ struct VersionRow {
     name: &'static str,
     number: (u32, u32),
     rdb_version: u32,
-    is_maintained: bool,
+    support: SeriesSupport,
 }
 
-/// Declares [`Version`] from rows of variant, name, number, RDB version and maintenance status.
+/// Declares [`Version`] from rows of variant, name, number, RDB version, and the fields of [`SeriesSupport`].
 macro_rules! versions {
-    ($($variant:ident, $name:tt, $number:expr, $rdb:literal, $status:ident;)*) => {
+    ($($variant:ident, $name:tt, $number:expr, $rdb:literal, $tag:literal, $end:literal, $license:ident;)*) => {
         /// A version of Redis or Valkey.
         #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-        #[schemars(extend("x-recommended" = Version::RECOMMENDED))]
         pub enum Version {$(
             #[doc = $name]
             #[serde(rename = $name)]
@@ -39,40 +39,46 @@ macro_rules! versions {
 
             const fn row(self) -> VersionRow {
                 match self {$(
-                    Self::$variant => VersionRow { name: $name, number: $number, rdb_version: $rdb, is_maintained: $status },
+                    Self::$variant => VersionRow {
+                        name: $name,
+                        number: $number,
+                        rdb_version: $rdb,
+                        support: SeriesSupport { exact_tag: $tag, end: $end, license: $license },
+                    },
                 )*}
             }
         }
     };
 }
 
-/// Marks a row of the version table whose official image still receives security fixes.
-const MAINTAINED: bool = true;
-const END_OF_LIFE: bool = false;
+const BSD: &str = "BSD-3-Clause";
+const DUAL: &str = "RSALv2 or SSPLv1";
+const TRIPLE: &str = "RSALv2, SSPLv1 or AGPLv3";
 
+// The end of 8.10 is not announced. It follows from the rule of six months after the next series.
 versions! {
-    Redis5_0,  "Redis 5.0.6", (5, 0),  9,  END_OF_LIFE;
-    Redis6_0,  "Redis 6.0",   (6, 0),  9,  END_OF_LIFE;
-    Redis6_2,  "Redis 6.2",   (6, 2),  9,  MAINTAINED;
-    Redis7_0,  "Redis 7.0",   (7, 0),  10, END_OF_LIFE;
-    Redis7_2,  "Redis 7.2",   (7, 2),  11, MAINTAINED;
-    Redis7_4,  "Redis 7.4",   (7, 4),  12, MAINTAINED;
-    Redis8_0,  "Redis 8.0",   (8, 0),  12, END_OF_LIFE;
-    Redis8_2,  "Redis 8.2",   (8, 2),  12, MAINTAINED;
-    Redis8_4,  "Redis 8.4",   (8, 4),  12, MAINTAINED;
-    Redis8_6,  "Redis 8.6",   (8, 6),  13, MAINTAINED;
-    Redis8_8,  "Redis 8.8",   (8, 8),  14, MAINTAINED;
-    Redis8_10, "Redis 8.10",  (8, 10), 15, MAINTAINED;
-    Valkey7_2, "Valkey 7.2",  (7, 2),  11, MAINTAINED;
-    Valkey8_0, "Valkey 8.0",  (8, 0),  11, MAINTAINED;
-    Valkey8_1, "Valkey 8.1",  (8, 1),  11, MAINTAINED;
-    Valkey9_0, "Valkey 9.0",  (9, 0),  80, MAINTAINED;
-    Valkey9_1, "Valkey 9.1",  (9, 1),  80, MAINTAINED;
+    Redis5_0,  "Redis 5.0.6", (5, 0),  9,  "5.0.6",  "2022-04-27", BSD;
+    Redis6_0,  "Redis 6.0",   (6, 0),  9,  "6.0.20", "2022-05-31", BSD;
+    Redis6_2,  "Redis 6.2",   (6, 2),  9,  "6.2.24", "2027-04-01", BSD;
+    Redis7_0,  "Redis 7.0",   (7, 0),  10, "7.0.15", "2024-07-29", BSD;
+    Redis7_2,  "Redis 7.2",   (7, 2),  11, "7.2.17", "2029-12-01", BSD;
+    Redis7_4,  "Redis 7.4",   (7, 4),  12, "7.4.12", "2029-12-01", DUAL;
+    Redis8_0,  "Redis 8.0",   (8, 0),  12, "8.0.6",  "2026-12-01", TRIPLE;
+    Redis8_2,  "Redis 8.2",   (8, 2),  12, "8.2.13", "2030-09-01", TRIPLE;
+    Redis8_4,  "Redis 8.4",   (8, 4),  12, "8.4.10", "2026-08-10", TRIPLE;
+    Redis8_6,  "Redis 8.6",   (8, 6),  13, "8.6.10", "2026-11-25", TRIPLE;
+    Redis8_8,  "Redis 8.8",   (8, 8),  14, "8.8.6",  "2027-01-29", TRIPLE;
+    Redis8_10, "Redis 8.10",  (8, 10), 15, "8.10.5", "2027-05-22", TRIPLE;
+    Valkey7_2, "Valkey 7.2",  (7, 2),  11, "7.2.17", "2029-04-16", BSD;
+    Valkey8_0, "Valkey 8.0",  (8, 0),  11, "8.0.14", "2027-09-15", BSD;
+    Valkey8_1, "Valkey 8.1",  (8, 1),  11, "8.1.13", "2030-03-31", BSD;
+    Valkey9_0, "Valkey 9.0",  (9, 0),  80, "9.0.9",  "2028-10-21", BSD;
+    Valkey9_1, "Valkey 9.1",  (9, 1),  80, "9.1.5",  "2031-05-19", BSD;
 }
 
 impl Version {
-    /// The version that forms preselect. The chart default stays older, because changing it would upgrade existing data irreversibly.
-    pub const RECOMMENDED: Self = Self::Redis8_8;
+    /// The default of new releases. It has long support and the BSD license, and can still move in place to Redis 8 or Valkey.
+    pub const DEFAULT: Self = Self::Redis7_2;
 
     /// The product and the version, as values name them.
     #[must_use]
@@ -92,10 +98,10 @@ impl Version {
         matches!(self.name().as_bytes(), [b'V', ..])
     }
 
-    /// Whether the official image still receives security fixes.
+    /// The exact tag, the end of support and the license.
     #[must_use]
-    pub const fn is_maintained(self) -> bool {
-        self.row().is_maintained
+    pub const fn support(self) -> SeriesSupport {
+        self.row().support
     }
 
     /// Whether the official image includes the JSON, Search, time series and Bloom modules.
@@ -104,36 +110,40 @@ impl Version {
         !self.is_valkey() && self.number().0 >= 8
     }
 
-    /// The warning for a version that gets no security fixes. It is not an error, because the chart's default version gets none either.
+    /// The warning for a version that gets no security fixes.
     #[must_use]
     pub fn end_of_life_warning(self) -> Option<Finding> {
-        (!self.is_maintained()).then(|| Finding {
-            path: "version".to_owned(),
-            rule: "version-is-maintained".to_owned(),
-            found: format!("{}, which gets no security fixes", self.name()),
-            allowed: "a maintained version".to_owned(),
-            hint: format!(
-                "set version to {}, for example; back up first, because older versions cannot \
-                 read upgraded data",
-                Self::RECOMMENDED.name()
+        let is_successor = |it: &&Self| {
+            // 8.8 and 8.10 can fail to load their own streams.
+            it.support().is_maintained()
+                && !matches!(it, Self::Redis8_8 | Self::Redis8_10)
+                && it.number() > self.number()
+                && it.number() >= Self::DEFAULT.number()
+        };
+        let mut successors = Self::SUPPORTED.iter().filter(is_successor);
+        let hint = match successors.find(|it| it.is_valkey() == self.is_valkey()) {
+            Some(it) => format!(
+                "set version to {}, for example; back up first, because older versions cannot read upgraded data",
+                it.name()
             ),
-            severity: Severity::Warning,
-            ..Finding::default()
-        })
+            None => format!(
+                "copy the keys to a new release of {}, for example",
+                Self::DEFAULT.name()
+            ),
+        };
+        self.support().warning(self.name(), hint)
     }
 
     /// The help text in English and Chinese.
     fn help(self) -> (String, String) {
-        let (english, chinese) = match (self.is_maintained(), self.has_users()) {
-            (true, _) => ("", ""),
-            (false, true) => (", without security fixes", "，已无安全修复"),
-            (false, false) => (
-                ", without security fixes, ACL or TLS",
-                "，已无安全修复，不支持 ACL 和 TLS",
-            ),
+        let (english, chinese) = if self.has_users() {
+            ("", "")
+        } else {
+            (", without ACL or TLS", "，不支持 ACL 和 TLS")
         };
         let name = self.name();
-        (format!("{name}{english}."), format!("{name}{chinese}"))
+        self.support()
+            .help(&format!("{name}{english}"), &format!("{name}{chinese}"))
     }
 
     /// The repository of the official image.
@@ -146,7 +156,7 @@ impl Version {
         }
     }
 
-    /// The tag of the official image.
+    /// The tag of the official image that follows the patch releases of the series.
     #[must_use]
     pub fn tag(self) -> &'static str {
         let name = self.name();
@@ -253,6 +263,12 @@ mod tests {
             assert_eq!(serde_json::to_value(version).unwrap(), version.name());
             let (major, minor) = version.number();
             assert!(format!("{}.", version.tag()).starts_with(&format!("{major}.{minor}.")));
+            assert!(
+                version
+                    .support()
+                    .exact_tag
+                    .starts_with(&format!("{major}.{minor}."))
+            );
         }
         assert_eq!(Version::Redis5_0.tag(), "5.0.6");
         assert_eq!(Version::Valkey9_1.repository(), "valkey/valkey");
@@ -283,7 +299,7 @@ mod tests {
         assert!(!Valkey9_1.reads_snapshots_of(Redis7_4));
         assert!(Redis8_8.reads_snapshots_of(Redis7_4));
         assert!(!Redis8_6.reads_snapshots_of(Redis8_8));
-        assert!(Version::RECOMMENDED.is_maintained());
+        assert!(Version::DEFAULT.support().is_maintained());
     }
 
     #[test]

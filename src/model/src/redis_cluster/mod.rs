@@ -16,8 +16,10 @@ use schemars::Schema;
 use self::outside::ClusterExternalAccess;
 use self::replication::ClusterReplication;
 use self::shards::Shards;
+use crate::fields::servers::ServerChartValues;
 use crate::fields::{restarts, reword};
 use crate::redis::backup::ClusterBackup;
+use crate::redis::persistence::Persistence;
 use crate::redis::server::Server;
 use crate::redis::servers::online;
 use crate::redis::shared_values::{self, redis_values};
@@ -76,6 +78,8 @@ redis_values! {
     }
     backup: ClusterBackup,
     tuning: Tuning { databases: DATABASES, ..Tuning::default() },
+    persistence: Persistence::default(),
+    shared: ServerChartValues::default(),
 
     impl ServerValues {
         fn online_settings(&self) -> BTreeMap<String, String> {

@@ -18,6 +18,10 @@ const APART: u16 = 400;
 /// Clients inside it keep working.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "each is an independent values key"
+)]
 pub struct ClusterExternalAccess {
     /// Create a `LoadBalancer` Service per server (version 7.0 or later). Redirects then use host names, which your external DNS
     /// must resolve to the load balancers.
@@ -32,6 +36,12 @@ pub struct ClusterExternalAccess {
     #[schemars(title = "Allowed source ranges", inner(regex(pattern = RANGE_PATTERN), length(max = 49)), length(max = 64), extend("uniqueItems" = true))]
     #[schemars(extend("x-visible-if" = ".loadBalancers == true", "x-title-zh" = "允许的来源网段", "x-help-zh" = "负载均衡器允许的客户端网段，如 192.0.2.0/24（loadBalancerSourceRanges）。留空表示不限。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub source_ranges: Vec<String>,
+    /// With source ranges, give the load balancer no node ports, which would bypass them (`allocateLoadBalancerNodePorts`). Disable it
+    /// if your load balancer reaches the pods through node ports.
+    #[schemars(title = "No NodePorts with source ranges")]
+    #[schemars(extend("x-visible-if" = ".loadBalancers == true", "x-title-zh" = "限制来源时不分配 NodePort", "x-help-zh" = "设置来源网段后不为负载均衡器分配 NodePort，以免绕过该限制（allocateLoadBalancerNodePorts）。负载均衡器经 NodePort 访问 Pod 时请关闭。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.8.0"))]
+    #[serde(default)]
+    pub omit_node_ports: bool,
     /// Annotate each external Service with its advertised host name for `ExternalDNS`.
     #[schemars(title = "ExternalDNS annotations")]
     #[schemars(extend("x-visible-if" = ".loadBalancers == true", "x-title-zh" = "ExternalDNS 注解", "x-help-zh" = "这些 Service 是否通过注解把客户端使用的名称告知 ExternalDNS。", "x-level" = "advanced", "x-mutability" = "online"))]
@@ -50,11 +60,15 @@ pub struct ClusterExternalAccess {
     #[schemars(title = "First TLS NodePort", range(min = FIRST_NODE_PORT, max = LAST_NODE_PORT))]
     #[schemars(extend("x-visible-if" = ".nodePorts == true", "x-title-zh" = "首个 TLS 节点端口", "x-help-zh" = "TLS 客户端端口范围的起点，每个分片五个端口。设置 tls.secretName 后使用。", "x-level" = "advanced", "x-mutability" = "online", "x-mutability-while" = { "condition": "version in [Redis 5.0.6, Redis 6.0, Redis 6.2] && .nodePorts == true", "mutability": "create-only" }))]
     pub first_tls_node_port: u16,
-    /// Start of the cluster bus port range, five ports per shard. Without TLS the bus is unauthenticated, so block external traffic
-    /// to these ports.
+    /// Start of the cluster bus port range, five ports per shard.
     #[schemars(title = "First cluster bus NodePort", range(min = FIRST_NODE_PORT, max = LAST_NODE_PORT))]
-    #[schemars(extend("x-visible-if" = ".nodePorts == true", "x-title-zh" = "首个集群总线节点端口", "x-help-zh" = "集群总线端口范围的起点，每个分片五个端口。未启用 TLS 时总线没有认证，请阻止外部流量访问这些端口。", "x-level" = "advanced", "x-mutability" = "online", "x-mutability-while" = { "condition": "version in [Redis 5.0.6, Redis 6.0, Redis 6.2] && .nodePorts == true", "mutability": "create-only" }))]
+    #[schemars(extend("x-visible-if" = ".nodePorts == true", "x-title-zh" = "首个集群总线节点端口", "x-help-zh" = "集群总线端口范围的起点，每个分片五个端口。", "x-level" = "advanced", "x-mutability" = "online", "x-mutability-while" = { "condition": "version in [Redis 5.0.6, Redis 6.0, Redis 6.2] && .nodePorts == true", "mutability": "create-only" }))]
     pub first_bus_node_port: u16,
+    /// Allow node ports without TLS. The cluster bus is then unauthenticated, so a firewall must block its node ports.
+    #[schemars(title = "Allow a cluster bus without TLS")]
+    #[schemars(extend("x-visible-if" = ".nodePorts == true", "x-title-zh" = "允许集群总线不使用 TLS", "x-help-zh" = "允许在未启用 TLS 时使用 NodePort。此时集群总线没有认证，必须用防火墙阻止对其 NodePort 的访问。", "x-level" = "basic", "x-mutability" = "online", "x-since" = "0.8.0"))]
+    #[serde(default)]
+    pub allow_plaintext_bus: bool,
     /// Service annotations, for example to configure a cloud load balancer.
     #[schemars(title = "Service annotations", schema_with = "annotations_schema")]
     #[schemars(extend("x-title-zh" = "Service 注解", "x-help-zh" = "Service 的注解，例如用于配置云负载均衡器。", "x-level" = "advanced", "x-mutability" = "online"))]
@@ -67,11 +81,13 @@ impl Default for ClusterExternalAccess {
             load_balancers: false,
             load_balancer_class: String::new(),
             source_ranges: Vec::new(),
+            omit_node_ports: true,
             external_dns: false,
             node_ports: false,
             first_node_port: FIRST_NODE_PORT,
             first_tls_node_port: FIRST_NODE_PORT + APART,
             first_bus_node_port: FIRST_NODE_PORT + 2 * APART,
+            allow_plaintext_bus: false,
             annotations: BTreeMap::new(),
         }
     }

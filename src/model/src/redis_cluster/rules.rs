@@ -286,6 +286,23 @@ pub(crate) const RULES: &[Rule] = &[
     backup::WRITE_PAUSE_IS_POSSIBLE,
 ];
 
+const EXPOSED_BUS_HAS_TLS: Rule = Rule {
+    id: "exposed-bus-has-tls",
+    allowed: "NodePorts with TLS, because anyone who reaches a plaintext cluster bus can join the cluster",
+    hint: "set tls.secretName, or firewall the bus NodePorts and set outside.allowPlaintextBus to true",
+    check: report("outside.nodePorts", literal("true without tls.secretName")).when(&[
+        HAS_NODE_PORTS,
+        HAS_TLS.not(),
+        is_set("outside.allowPlaintextBus").not(),
+    ]),
+    sections: &[""],
+    examples: &[
+        accepted(r#"{"outside":{"nodePorts":true},"tls":{"secretName":"tls"}}"#),
+        accepted(r#"{"outside":{"nodePorts":true,"allowPlaintextBus":true}}"#),
+        refused(r#"{"outside":{"nodePorts":true}}"#, &["outside.nodePorts"]),
+    ],
+};
+
 shared_rules::chart_values!(
     CHART,
     &[
@@ -294,7 +311,8 @@ shared_rules::chart_values!(
         crate::redis::definition::FAMILY_RULES,
         super::standby_rules::RULES
     ],
-    super::risks::assess
+    super::risks::assess,
+    EXPOSED_BUS_HAS_TLS
 );
 
 #[cfg(test)]

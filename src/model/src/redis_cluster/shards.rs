@@ -50,10 +50,10 @@ pub struct Shards {
     #[schemars(title = "Topology spread constraints")]
     #[schemars(extend("x-title-zh" = "拓扑分布约束", "x-help-zh" = "每个分片的 Pod 在可用区等拓扑域之间的均匀程度（topologySpreadConstraints）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub topology_spread: Vec<TopologySpreadConstraint>,
-    /// Redirect clients to a Service name for each server, which survives a restart, instead of the pod IP. Recommended if all clients
-    /// resolve cluster DNS names. It has no effect before version 7.0, or with TLS, load balancers or `NodePort` Services.
+    /// Redirect clients to a Service name for each server, which survives a restart, instead of the pod IP. Disable it if a client
+    /// cannot resolve cluster DNS names. It has no effect before version 7.0, or with TLS, load balancers or `NodePort` Services.
     #[schemars(title = "Announce host names")]
-    #[schemars(extend("x-title-zh" = "公布主机名", "x-help-zh" = "将客户端重定向到每个节点各自的 Service 名称（重启后不变），而不是 Pod IP。所有客户端都能解析集群 DNS 名称时建议开启。7.0 之前，或启用 TLS、负载均衡器、NodePort 时不起作用。", "x-level" = "basic", "x-mutability" = "online", "x-since" = "0.7.0"))]
+    #[schemars(extend("x-title-zh" = "公布主机名", "x-help-zh" = "将客户端重定向到每个节点各自的 Service 名称（重启后不变），而不是 Pod IP。有客户端无法解析集群 DNS 名称时请关闭。7.0 之前，或启用 TLS、负载均衡器、NodePort 时不起作用。", "x-level" = "basic", "x-mutability" = "online", "x-since" = "0.7.0"))]
     #[serde(default)]
     pub announce_hostnames: bool,
     /// Move slots although search indexes exist. New shards lack the indexes until you create them again, and before Redis 8.4,
@@ -77,7 +77,7 @@ impl Default for Shards {
             discard_lost_slots: false,
             anti_affinity: AntiAffinity::Soft,
             topology_spread: Vec::new(),
-            announce_hostnames: false,
+            announce_hostnames: true,
             allow_search_indexes: false,
         }
     }

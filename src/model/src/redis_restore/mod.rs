@@ -135,6 +135,12 @@ pub struct Values {
     #[schemars(extend("x-title-zh" = "跳过内存检查", "x-help-zh" = "即使内存看起来不足也执行恢复。若确实不足，恢复会在覆盖数据之后失败。"))]
     #[schemars(extend("x-level" = "expert", "x-mutability" = "online", "x-since" = "0.2.0"))]
     pub skip_memory_check: bool,
+    /// Restore plain files although a range of hash slots has no keys, which usually means that the file of a shard is missing.
+    #[serde(default)]
+    #[schemars(title = "Allow missing slots")]
+    #[schemars(extend("x-title-zh" = "允许缺少槽", "x-help-zh" = "即使一段哈希槽中没有任何键也恢复普通文件。这种情况通常表示缺少某个分片的文件。"))]
+    #[schemars(extend("x-level" = "expert", "x-mutability" = "online", "x-since" = "0.8.0"))]
+    pub allow_missing_slots: bool,
     /// Password of the target.
     #[schemars(title = "Authentication")]
     #[schemars(extend("x-title-zh" = "身份验证", "x-help-zh" = "目标的密码。"))]
@@ -194,6 +200,7 @@ impl Default for Values {
             overwrite: OverwritePolicy::Never,
             backup_first: default_backup_first(),
             skip_memory_check: false,
+            allow_missing_slots: false,
             authentication: Authentication::default(),
             tls: Tls::default(),
             image_registry: String::new(),

@@ -94,6 +94,7 @@ impl ChartValues for Values {
                 "overwrite",
                 "backupFirst",
                 "skipMemoryCheck",
+                "allowMissingSlots",
             ];
             assessment.warn(RiskKind::DataLoss, &paths, text);
         }

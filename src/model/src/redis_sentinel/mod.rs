@@ -19,10 +19,12 @@ use self::haproxy::HaproxyService;
 use self::outside::SentinelExternalAccess;
 use self::sentinels::Sentinels;
 use self::servers::SentinelServers;
+use crate::fields::servers::ServerChartValues;
 use crate::fields::{restarts, reword};
 use crate::redis::OPERATION_SECONDS;
 use crate::redis::backup::RedisBackup;
 use crate::redis::haproxy::Haproxy;
+use crate::redis::persistence::Persistence;
 use crate::redis::replication::Replication;
 use crate::redis::server::Server;
 use crate::redis::servers::online;
@@ -99,6 +101,8 @@ redis_values! {
     }
     backup: RedisBackup,
     tuning: Tuning::default(),
+    persistence: Persistence::default(),
+    shared: ServerChartValues::default(),
 
     impl ServerValues {
         fn online_settings(&self) -> BTreeMap<String, String> {

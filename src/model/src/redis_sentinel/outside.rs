@@ -42,6 +42,12 @@ pub struct SentinelExternalAccess {
     #[schemars(title = "Allowed source ranges", inner(regex(pattern = RANGE_PATTERN), length(max = 49)), length(max = 64), extend("uniqueItems" = true))]
     #[schemars(extend("x-visible-if" = ".type == LoadBalancer", "x-title-zh" = "允许的来源网段", "x-help-zh" = "负载均衡器允许的客户端网段，如 192.0.2.0/24（loadBalancerSourceRanges）。留空表示不限。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub source_ranges: Vec<String>,
+    /// With source ranges, give the load balancer no node ports, which would bypass them (`allocateLoadBalancerNodePorts`). Disable it
+    /// if your load balancer reaches the pods through node ports.
+    #[schemars(title = "No NodePorts with source ranges")]
+    #[schemars(extend("x-visible-if" = ".type == LoadBalancer", "x-title-zh" = "限制来源时不分配 NodePort", "x-help-zh" = "设置来源网段后不为负载均衡器分配 NodePort，以免绕过该限制（allocateLoadBalancerNodePorts）。负载均衡器经 NodePort 访问 Pod 时请关闭。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.8.0"))]
+    #[serde(default)]
+    pub omit_node_ports: bool,
     /// Annotate each external Service for `ExternalDNS` with the host name that Sentinel returns (version 6.2 or later).
     #[schemars(title = "ExternalDNS annotations")]
     #[schemars(extend("x-visible-if" = ".type == LoadBalancer", "x-title-zh" = "ExternalDNS 注解", "x-help-zh" = "为每个外部 Service 添加 ExternalDNS 注解，值为 Sentinel 返回的主机名（6.2 或更高版本）。", "x-level" = "advanced", "x-mutability" = "online"))]
@@ -59,6 +65,7 @@ impl Default for SentinelExternalAccess {
             first_node_port: FIRST_NODE_PORT,
             load_balancer_class: String::new(),
             source_ranges: Vec::new(),
+            omit_node_ports: true,
             external_dns: false,
             annotations: BTreeMap::new(),
         }

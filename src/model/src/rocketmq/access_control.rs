@@ -14,6 +14,18 @@ pub const ACCESS_KEY: &str = "accessKey";
 pub const SECRET_KEY: &str = "secretKey";
 /// The Secret key that holds application accounts, in the format of RocketMQ's `plain_acl.yml`.
 pub const ACCOUNTS_KEY: &str = "plain_acl.yml";
+/// The name suffix of the administrator's Secret that the chart generates.
+pub const GENERATED_ADMINISTRATOR: &str = "keys";
+
+/// The name suffix of the application user's Secret that the chart generates.
+pub const GENERATED_APPLICATION: &str = "application";
+
+/// The start of the name of a generated user, from the name of its Secret. It leaves room for a hyphen and six random digits.
+#[must_use]
+pub fn name_stem(secret: &str) -> String {
+    secret.chars().take(LONGEST_CREDENTIAL - 7).collect()
+}
+
 /// The characters allowed in an access key in addition to letters and digits.
 pub const ACCESS_KEY_MARKS: &str = "._-";
 /// The characters allowed in a secret key in addition to letters and digits. None is special in any file that the key is written to.
@@ -40,22 +52,22 @@ pub fn is_credential(text: &str, marks: &str) -> bool {
 }
 
 /// Authentication and authorization (ACL) on brokers and proxies.
-#[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct AccessControl {
     /// Secret with the administrator's `accessKey` and `secretKey`, used by servers and hook Jobs, and optionally application
-    /// accounts in `plain_acl.yml`. Leave empty to disable ACL; on RocketMQ 4, ACL requires `brokers.replicasPerGroup: 0`.
+    /// accounts in `plain_acl.yml`. The chart generates the Secret `FULLNAME-keys`, which an empty name selects while ACL is enforced.
     #[schemars(
         title = "Credentials Secret",
         regex(pattern = NAME_OR_EMPTY_PATTERN),
         length(max = 253)
     )]
-    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "凭据 Secret", "x-help-zh" = "包含管理员 accessKey 和 secretKey 的 Secret，供服务器和 Hook Job 使用，可在 plain_acl.yml 中附带应用账号。留空则不启用 ACL；RocketMQ 4 启用 ACL 时不能有副本。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "凭据 Secret", "x-help-zh" = "包含管理员 accessKey 和 secretKey 的 Secret，供服务器和 Hook Job 使用，也可在 plain_acl.yml 中包含应用账号。Chart 会生成 Secret FULLNAME-keys；强制 ACL 时留空即使用它。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub secret_name: String,
-    /// Reject unauthenticated and unauthorized requests (`authenticationEnabled`, `authorizationEnabled`). On a running release,
-    /// first set `accessControl.secretName` and give clients their credentials.
+    /// Reject unauthenticated and unauthorized requests (`authenticationEnabled`, `authorizationEnabled`). Needs 5.3.3 or later, or
+    /// 4 without replicas. On a running release, first set `accessControl.secretName` and give clients their credentials.
     #[schemars(title = "Enforce ACL")]
-    #[schemars(extend("x-title-zh" = "强制 ACL", "x-help-zh" = "拒绝未认证或未授权的请求（authenticationEnabled、authorizationEnabled）。对运行中的 Release，请先设置 accessControl.secretName 并为客户端配置凭据。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "强制 ACL", "x-help-zh" = "拒绝未认证或未授权的请求（authenticationEnabled、authorizationEnabled）。需要 5.3.3 或更高版本，或没有副本的 4.x。对运行中的 Release，请先设置 accessControl.secretName 并为客户端配置凭据。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub enforced: bool,
     /// Application users and their permissions, on every broker. Removing an entry deletes the user. Requires RocketMQ 5.3.3 or later.
     #[schemars(title = "Users", length(max = 64))]
@@ -64,11 +76,21 @@ pub struct AccessControl {
     pub users: Vec<DeclaredUser>,
 }
 
+impl Default for AccessControl {
+    fn default() -> Self {
+        Self {
+            secret_name: String::new(),
+            enforced: true,
+            users: Vec::new(),
+        }
+    }
+}
+
 impl AccessControl {
     /// Whether brokers with this image tag use file-based ACL 1.0. They then have no user store and do not sign their own requests.
     #[must_use]
     pub fn reads_accounts(&self, tag: &str) -> bool {
-        !self.secret_name.is_empty() && tag.starts_with(READS_ACCOUNTS)
+        (self.enforced || !self.secret_name.is_empty()) && tag.starts_with(READS_ACCOUNTS)
     }
 }
 
@@ -113,4 +135,20 @@ pub struct DeclaredUser {
     #[schemars(length(max = 256), inner(regex(pattern = RESOURCE_PATTERN), length(max = 255)))]
     #[schemars(title = "Consumer groups", extend("x-title-zh" = "消费组", "x-help-zh" = "该用户可以加入的消费组。"))]
     pub groups: Vec<String>,
+}
+
+impl DeclaredUser {
+    /// The generated user of the connection Secret. The wildcards also cover retry, dead-letter and trace topics.
+    #[must_use]
+    pub fn application(name: &str, secret_name: &str) -> Self {
+        let all = || vec!["*".to_owned()];
+        Self {
+            name: name.to_owned(),
+            secret_name: secret_name.to_owned(),
+            secret_key: String::new(),
+            publish: all(),
+            subscribe: all(),
+            groups: all(),
+        }
+    }
 }

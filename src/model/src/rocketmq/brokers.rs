@@ -83,7 +83,7 @@ pub struct Brokers {
     #[schemars(title = "Replicas per group", range(min = 0, max = 4))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "每组副本数", "x-help-zh" = "每组主节点的副本数量。", "x-level" = "basic", "x-mutability" = "online/remove_brokers"))]
     pub replicas_per_group: u32,
-    /// Whether a send waits for a replica (`brokerRole`). With `Asynchronous`, losing a master's volume loses unreplicated
+    /// Whether a send waits for one replica, if the group has any (`brokerRole`). With `Asynchronous`, losing a master's volume loses unreplicated
     /// messages.
     #[schemars(title = "Replication mode")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "复制方式", "x-help-zh" = "发送是否等待副本确认（brokerRole）。异步复制时，主节点的卷丢失会丢失尚未复制的消息。", "x-level" = "basic", "x-mutability" = "restart"))]

@@ -41,6 +41,12 @@ pub struct Controllers {
     #[schemars(title = "Replicas", range(min = 1, max = 7))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "副本数", "x-help-zh" = "Controller 的数量，须为奇数。需要多数存活，3 个可容忍 1 个故障。", "x-level" = "basic", "x-mutability" = "create-only"))]
     pub count: u32,
+    /// With two or more replicas per group, reject sends while only the master is in sync (`minInSyncReplicas`). When false, the
+    /// master then acknowledges alone.
+    #[schemars(title = "Require a replica")]
+    #[schemars(extend("x-visible-if" = ".enabled == true && brokers.replication == Synchronous", "x-title-zh" = "要求有副本同步", "x-help-zh" = "每组有两个或更多副本时，若只剩主节点处于同步状态则拒绝发送（minInSyncReplicas）。关闭时主节点会单独确认。", "x-level" = "advanced", "x-mutability" = "restart", "x-since" = "0.8.0"))]
+    #[serde(default)]
+    pub require_replica: bool,
     /// Raft implementation (`controllerType`). The two use incompatible storage formats.
     #[schemars(title = "Consensus implementation")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "一致性协议", "x-help-zh" = "Raft 实现（controllerType）。两者的存储格式互不兼容。", "x-level" = "advanced", "x-mutability" = "create-only"))]

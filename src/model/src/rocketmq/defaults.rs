@@ -33,7 +33,10 @@ impl Default for Values {
             cluster_domain: "cluster.local".to_owned(),
             common_labels: BTreeMap::new(),
             common_annotations: BTreeMap::new(),
-            network_policy: NetworkPolicy::default(),
+            network_policy: NetworkPolicy {
+                namespaces: Some(Vec::new()),
+                ..NetworkPolicy::default()
+            },
             name_servers: default_name_servers(),
             brokers: default_brokers(),
             topics: Vec::new(),
@@ -66,6 +69,8 @@ impl Default for Values {
                 advertise: AdvertisedHostSource::ClusterDNS,
                 host: String::new(),
                 external_dns: false,
+                allow_unauthenticated: false,
+                omit_node_ports: true,
                 annotations: BTreeMap::new(),
             },
             access_control: AccessControl::default(),
@@ -87,8 +92,10 @@ impl Default for Values {
             hook: hook(),
             shared: ServerChartValues {
                 connection_secret: ConnectionSecret {
+                    enabled: true,
+                    user: None,
                     account_secret_name: Some(String::new()),
-                    ..ConnectionSecret::default()
+                    generate_user: Some(true),
                 },
                 ..ServerChartValues::default()
             },
@@ -102,6 +109,7 @@ impl Default for Controllers {
         Self {
             enabled: false,
             count: 3,
+            require_replica: true,
             consensus: ConsensusImplementation::DLedger,
             image: image("apache/rocketmq", APP_VERSION),
             resources: resources("50m", "256Mi", "512Mi"),
@@ -146,9 +154,9 @@ fn default_brokers() -> Brokers {
         cluster_name: String::new(),
         name_prefix: String::new(),
         groups: 2,
-        replicas_per_group: 1,
-        replication: SyncMode::Asynchronous,
-        flush: SyncMode::Asynchronous,
+        replicas_per_group: 2,
+        replication: SyncMode::Synchronous,
+        flush: SyncMode::Synchronous,
         allow_restart: true,
         new_groups_from: 0,
         ordered_topics: OrderedTopicPolicy::Leave,

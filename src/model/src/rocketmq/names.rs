@@ -253,7 +253,7 @@ mod tests {
         );
         let values = Values::default();
         assert_eq!(names.group_name(1), "shop_orders-rocketmq-broker-1");
-        assert_eq!(values.broker_roles().len(), 4);
+        assert_eq!(values.broker_roles().len(), 6);
         assert_eq!(values.name_server_addresses(&names).len(), 2);
         assert!(values.controller_addresses(&names).is_empty());
 

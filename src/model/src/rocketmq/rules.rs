@@ -1,7 +1,7 @@
 //! The rule table of the chart `rocketmq`.
 
 mod configuration;
-mod fields;
+pub(super) mod fields;
 mod memory;
 mod names;
 mod pods;
@@ -79,7 +79,6 @@ pub(crate) const RULES: &[Rule] = &[
     ),
     storage::BROKER_VOLUMES_ARE_KEPT_ALIKE,
     storage::COMMIT_LOG_FITS_VOLUME,
-    topology::SYNCHRONOUS_REPLICATION_HAS_REPLICAS,
     topology::SOURCE_GROUP_EXISTS,
     timeouts::GRACE_PERIOD_COVERS_DRAIN,
     timeouts::DEADLINE_COVERS_ESTIMATE,
@@ -91,7 +90,6 @@ pub(crate) const RULES: &[Rule] = &[
     names::FIT,
     configuration::CONFIGURATION_IS_NOT_OWNED,
     configuration::PROXY_CONFIGURATION_IS_NOT_OWNED,
-    configuration::ACCESS_CONTROL_HAS_CREDENTIALS,
     versions::ACCESS_CONTROL_IS_OF_VERSION_4_OR_5_3_3,
     versions::ACCESS_CONTROL_OF_VERSION_4_HAS_NO_REPLICAS,
     configuration::ACCESS_CONTROL_IS_SET_ONCE,

@@ -148,7 +148,7 @@ pub(super) const MESSAGE_TYPE_IS_SUPPORTED: Rule = Rule {
     examples: &[
         accepted(r#"{"topics":[{"name":"a","messageType":"Fifo"}]}"#),
         refused(
-            r#"{"brokers":{"image":{"tag":"4.9.7"}},"topics":[{"name":"a","messageType":"Fifo"}]}"#,
+            r#"{"accessControl":{"enforced":false},"brokers":{"image":{"tag":"4.9.7"}},"topics":[{"name":"a","messageType":"Fifo"}]}"#,
             &["topics[0].messageType"],
         ),
     ],

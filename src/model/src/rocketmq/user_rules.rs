@@ -1,16 +1,17 @@
 //! The rules for `accessControl.users`.
 
+use super::rules::fields::HAS_ACL;
 use crate::rules::prelude::*;
 
 const USERS: &str = "accessControl.users";
 
 pub(crate) const USERS_HAVE_ACL: Rule = Rule {
     id: "users-have-acl",
-    allowed: "users only with accessControl.secretName, and brokers of version 5.3.3 or newer in this release",
-    hint: "set accessControl.secretName; on RocketMQ 4, list the accounts in its key plain_acl.yml instead",
+    allowed: "users only with ACL, and brokers of version 5.3.3 or newer in this release",
+    hint: "enforce ACL or set accessControl.secretName; on RocketMQ 4, list the accounts in its key plain_acl.yml instead",
     check: first_of(&[
         report(USERS, literal("no administrator"))
-            .when(&[is_set("accessControl.secretName").not()])
+            .when(&[HAS_ACL.not()])
             .because(&["accessControl.secretName"]),
         report(USERS, literal("no brokers"))
             .when(&[is_set("brokers.enabled").not()])
@@ -24,7 +25,7 @@ pub(crate) const USERS_HAVE_ACL: Rule = Rule {
     examples: &[
         accepted(r#"{"accessControl":{"secretName":"a","users":[{"name":"b","secretName":"b"}]}}"#),
         refused(
-            r#"{"accessControl":{"users":[{"name":"b","secretName":"b"}]}}"#,
+            r#"{"accessControl":{"enforced":false,"users":[{"name":"b","secretName":"b"}]}}"#,
             &[USERS],
         ),
     ],

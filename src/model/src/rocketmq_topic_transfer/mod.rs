@@ -205,10 +205,16 @@ pub struct ConsumerPolicies {
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct AccessControl {
-    /// Secret with the `accessKey` and `secretKey` of an administrator of both source and target. Leave empty if ACL is disabled.
+    /// Secret with the `accessKey` and `secretKey` of the source's administrator. Leave empty for the generated keys of the source
+    /// release, if it has them in this namespace.
     #[schemars(title = "Credentials Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
-    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "凭据 Secret", "x-help-zh" = "Secret 的名称，其键 accessKey 和 secretKey 为所有这些 Broker 的管理员凭据。留空表示请求不签名。", "x-level" = "basic", "x-mutability" = "online"))]
+    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "凭据 Secret", "x-help-zh" = "包含源端管理员 accessKey 和 secretKey 的 Secret。留空则使用源 Release 在本命名空间中生成的密钥（如有）。", "x-level" = "basic", "x-mutability" = "online"))]
     pub secret_name: String,
+    /// The same for the target, if it has another administrator. Leave empty for the generated keys of the target release.
+    #[serde(default)]
+    #[schemars(title = "Target's credentials Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "目标端凭据 Secret", "x-help-zh" = "目标端的管理员不同时，包含其密钥的 Secret。留空则使用目标 Release 生成的密钥。", "x-level" = "basic", "x-mutability" = "online", "x-since" = "0.8.0"))]
+    pub target_secret_name: String,
 }
 
 /// The certificates with which the transfer verifies TLS connections to the servers.

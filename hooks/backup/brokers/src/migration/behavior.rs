@@ -14,6 +14,8 @@ type BehaviorChange = (&'static str, fn(&Queue, &Queue) -> bool);
 const DELIVERY_LIMIT: &str = "these quorum queues get RabbitMQ 4's default delivery limit, and drop or dead-letter a message after 20 \
     redeliveries. To keep retrying, add `delivery-limit: -1` to their policy before you move the consumers";
 
+const NO_DELIVERY_LIMIT: &str = "these quorum queues had the default delivery limit, and here dead-letter no message for its \
+    redeliveries. To keep doing so, add `delivery-limit: 20` to their policy";
 const CHANGES: [BehaviorChange; 5] = [
     ("moved messages get their whole TTL again in", |old, _| {
         old.limit("message-ttl").is_some()
@@ -46,8 +48,8 @@ const VERSION_4: &str = "RabbitMQ 4 accepts messages of at most 16 MiB by defaul
     tuning.configuration if you need more";
 
 /// Returns one report line per behavior change. `majors` are the major RabbitMQ versions of the
-/// source and the target.
-fn describe(source: &Queues, target: &Queues, majors: [u32; 2]) -> Vec<String> {
+/// source and the target, and `is_lifted` says that the target has no default delivery limit.
+fn describe(source: &Queues, target: &Queues, majors: [u32; 2], is_lifted: bool) -> Vec<String> {
     let affected = |applies: &dyn Fn(&Queue, &Queue) -> bool| -> Vec<String> {
         let pairs = source
             .iter()
@@ -63,13 +65,25 @@ fn describe(source: &Queues, target: &Queues, majors: [u32; 2]) -> Vec<String> {
             && queue.arguments["x-delivery-limit"].is_null()
             && queue.policy["delivery-limit"].is_null()
     };
-    let limited = affected(&|old, new| {
-        has_default_limit(new, majors[1]) && !has_default_limit(old, majors[0])
-    });
+    let limits = if is_lifted {
+        let relies_on_limit = |old: &Queue, new: &Queue| {
+            has_default_limit(old, majors[0])
+                && old.setting("dead-letter-exchange").is_some()
+                && new.limit("delivery-limit").is_none()
+        };
+        (NO_DELIVERY_LIMIT, affected(&relies_on_limit))
+    } else {
+        (
+            DELIVERY_LIMIT,
+            affected(&|old, new| {
+                has_default_limit(new, majors[1]) && !has_default_limit(old, majors[0])
+            }),
+        )
+    };
     let lists = CHANGES
         .iter()
         .map(|(change, applies)| (*change, affected(applies)));
-    let lists = [(DELIVERY_LIMIT, limited)]
+    let lists = [limits]
         .into_iter()
         .chain(lists)
         .filter(|(_, queues)| !queues.is_empty());
@@ -97,7 +111,9 @@ pub(super) async fn report(session: &mut MigrationSession<'_>) -> Result<()> {
             .and_then(|number| number.parse().ok())
             .unwrap_or(4);
     }
-    session.report.changes = describe(&source, &target, majors);
+    let is_lifted =
+        (session.target).call(async |client, address| client.lifts_delivery_limit(address).await);
+    session.report.changes = describe(&source, &target, majors, is_lifted.await?);
     if session.values.migration.move_messages {
         session
             .report
@@ -130,7 +146,7 @@ mod tests {
     #[test]
     fn a_new_delivery_limit_is_announced() {
         let is_announced = |old: &Queues, new: &Queues, majors| {
-            describe(old, new, majors)[0].contains("default delivery limit")
+            describe(old, new, majors, false)[0].contains("default delivery limit")
         };
         let (plain, unlimited) = (
             queues("quorum", json!({})),
@@ -145,10 +161,20 @@ mod tests {
     }
 
     #[test]
+    fn a_lifted_limit_is_announced_where_it_made_dead_letters() {
+        let dead_lettering = queues("quorum", json!({"dead-letter-exchange": "failed"}));
+        for (queues, is_announced) in [(dead_lettering, true), (queues("quorum", json!({})), false)]
+        {
+            let lines = describe(&queues, &queues, [4, 4], true);
+            assert_eq!(lines[0].contains("delivery limit"), is_announced);
+        }
+    }
+
+    #[test]
     fn a_restarted_ttl_names_its_queue() {
         let timed = queues("classic", json!({"message-ttl": 5}));
         assert_eq!(
-            describe(&timed, &timed, [4, 4]),
+            describe(&timed, &timed, [4, 4], false),
             [
                 r#"moved messages get their whole TTL again in: queue "jobs" in vhost "/""#,
                 EVERY_MESSAGE

@@ -15,7 +15,8 @@ use serde_json::{Value, json};
 use super::queues::{self, QueueKey, Queues, temporary};
 use super::session::MigrationSession;
 use crate::rabbitmq::{
-    SECTIONS, check_plugins, conflicts, count, entries, parse, remove_existing, text,
+    SECTIONS, check_plugins, conflicts, count, entries, parse, remove_existing, remove_links, text,
+    yield_default_vhost,
 };
 
 pub(super) async fn copy(session: &mut MigrationSession<'_>) -> Result<()> {
@@ -42,7 +43,8 @@ pub(super) async fn copy(session: &mut MigrationSession<'_>) -> Result<()> {
     ));
     {
         let json = target.export().await?;
-        let existing = parse(json.as_bytes())?;
+        let mut existing = parse(json.as_bytes())?;
+        yield_default_vhost(&file, &mut existing, values);
         warnings.extend(differences(&file, &existing));
         warnings.extend(conflicts(&file, &existing));
         remove_existing(&mut file, &existing);
@@ -113,18 +115,7 @@ fn remove_immovable(file: &mut DefinitionsExport<'_>, values: &Values) -> Vec<St
     file.remove("exchanges", |exchange| {
         exchange["type"] == "x-federation-upstream"
     });
-    // Do not copy shovels and federation links. A copy on the target would consume or duplicate the
-    // messages that the original on the source handles.
-    let links = file.remove("parameters", |one| {
-        !matches!(text(one, "component"), "operator_policy" | "vhost-limits")
-    });
-    let mut skipped: Vec<_> = links
-        .iter()
-        .map(|one| {
-            let (kind, name, vhost) = (text(one, "component"), &one["name"], &one["vhost"]);
-            format!("{kind} {name} in vhost {vhost}; delete it on the source, then declare it in topology")
-        })
-        .collect();
+    let mut skipped = remove_links(file, "delete it on the source, then declare it in topology");
     // Do not copy temporary queues. They have no client on the target, so they would collect
     // messages forever.
     let owned = file.remove("queues", |queue| temporary(queue).is_some());

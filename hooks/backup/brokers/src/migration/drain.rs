@@ -165,6 +165,9 @@ pub(super) async fn run(session: &mut MigrationSession<'_>, deadline: Instant) -
 fn summary(session: &MigrationSession<'_>) -> String {
     let record = &session.record;
     let rest = match session.report.remaining.len() {
+        0 if session.values.migration.leave_plugin_messages => {
+            "only delayed and retained messages can remain".to_owned()
+        }
         0 => "no messages remain".to_owned(),
         count => format!("{count} skipped queues keep their messages"),
     };

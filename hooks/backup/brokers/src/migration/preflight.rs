@@ -4,13 +4,17 @@ use midships_backup::Result;
 use midships_client_rabbitmq::portability::default_queue_type;
 use midships_client_rabbitmq::{INTERNAL_USER, Node};
 use midships_engine::step::Problem;
+use midships_model::rabbitmq::Values;
+use midships_model::rabbitmq::migration::Migration;
+use midships_model::rabbitmq::topology::DEFAULT_VHOST;
+use midships_model::rabbitmq::version::Version;
 use serde_json::Value;
 
 use super::decision::{MoveDecision, decide};
 use super::queues::Queues;
 use super::report::listed;
 use super::session::MigrationSession;
-use crate::rabbitmq::text;
+use crate::rabbitmq::{adopts_queue_type, entries, text};
 
 /// An estimate of the disk space for a message's properties and index entry.
 const MESSAGE_OVERHEAD: u64 = 256;
@@ -41,9 +45,16 @@ pub(super) async fn check(session: &MigrationSession<'_>) -> Result<()> {
     if !settings.allow_type_change {
         check_types(session, &vhosts, &source, &target).await?;
     }
+    check_mirroring(session.values, &source, &target)?;
     if !settings.move_messages {
         return Ok(());
     }
+    let cluster = &session.source.cluster;
+    check_plugin_stores(
+        settings,
+        &cluster.find(&["overview"]).await?,
+        &cluster.list(&["exchanges"]).await?,
+    )?;
     let needed = source
         .iter()
         .filter(|(key, queue)| decide(settings, key, queue, None) == MoveDecision::Missing)
@@ -137,7 +148,13 @@ async fn check_types(
     target: &Queues,
 ) -> Result<()> {
     let mut changes = Vec::new();
-    for own in session.target.list(&["vhosts"]).await? {
+    let queues = target
+        .keys()
+        .filter(|key| key.vhost == DEFAULT_VHOST && target[key].temporary.is_none());
+    let adopts = adopts_queue_type(session.values, queues.map(|key| &*key.name));
+    let mut own = session.target.list(&["vhosts"]).await?;
+    own.retain(|vhost| !(adopts && vhost["name"] == DEFAULT_VHOST));
+    for own in own {
         let new = default_queue_type(&own);
         let old = vhosts
             .iter()
@@ -164,6 +181,58 @@ async fn check_types(
         listed(&changes),
         "set topology.vhosts[].defaultQueueType and topology.queues[].type as on the source, and delete the differing queues \
          here; or, if the clients accept the new types, set migration.allowTypeChange=true",
+    ))
+}
+
+/// Refuses to turn mirrored queues into queues with one copy. RabbitMQ 4 has no mirroring.
+fn check_mirroring(values: &Values, source: &Queues, target: &Queues) -> Result<()> {
+    let mirrored = source.iter().filter(|(key, queue)| {
+        queue.setting("ha-mode").is_some()
+            && queue.temporary.is_none()
+            && target.get(key).unwrap_or(queue).kind == "classic"
+    });
+    let mirrored: Vec<_> = mirrored.map(|(key, _)| key.to_string()).collect();
+    if mirrored.is_empty()
+        || values.migration.allow_single_copy
+        || values.replicas == 1
+        || values.version == Version::V3_13
+    {
+        return Ok(());
+    }
+    Err(Problem::new(
+        "migration.allowSingleCopy",
+        format!(
+            "these queues are mirrored on the source, and would have one copy here: {}",
+            listed(&mirrored)
+        ),
+        "declare them as quorum queues in topology.queues and set migration.allowTypeChange=true, or set migration.allowSingleCopy=true",
+    ))
+}
+
+/// Refuses a source that may hold messages outside its queues. They can be neither counted nor moved.
+fn check_plugin_stores(settings: &Migration, overview: &Value, exchanges: &[Value]) -> Result<()> {
+    let delaying = exchanges
+        .iter()
+        .filter(|it| it["type"] == "x-delayed-message" && settings.includes(text(it, "vhost")));
+    let mut stores: Vec<_> = delaying
+        .map(|it| format!("messages that exchange {} delays", it["name"]))
+        .collect();
+    if entries(overview, "listeners")
+        .iter()
+        .any(|it| text(it, "protocol").contains("mqtt"))
+    {
+        stores.push("MQTT retained messages".to_owned());
+    }
+    if stores.is_empty() || settings.leave_plugin_messages {
+        return Ok(());
+    }
+    Err(Problem::new(
+        "migration.leavePluginMessages",
+        format!(
+            "the source may hold messages that cannot move: {}",
+            listed(&stores)
+        ),
+        "wait until the delays have passed, and publish the retained messages again here; then set migration.leavePluginMessages=true",
     ))
 }
 
@@ -204,7 +273,47 @@ fn check_capacity(nodes: &[Node], needed: u64) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
+    use super::super::queues::{Queue, QueueKey};
     use super::*;
+
+    #[test]
+    fn a_mirrored_queue_loses_its_copies_only_with_consent() {
+        let queues = |kind: &str, policy| -> Queues {
+            let queue = Queue {
+                kind: kind.to_owned(),
+                policy,
+                ..Queue::default()
+            };
+            [(QueueKey::of(&json!({"name": "orders"})), queue)].into()
+        };
+        let (mut values, none) = (Values::default(), Queues::new());
+        let mirrored = queues("classic", json!({"ha-mode": "all"}));
+        assert!(check_mirroring(&values, &mirrored, &none).is_err());
+        assert_eq!(
+            check_mirroring(&values, &mirrored, &queues("quorum", json!({}))),
+            Ok(())
+        );
+        assert_eq!(
+            check_mirroring(&values, &queues("classic", json!({})), &none),
+            Ok(())
+        );
+        values.migration.allow_single_copy = true;
+        assert_eq!(check_mirroring(&values, &mirrored, &none), Ok(()));
+    }
+
+    #[test]
+    fn messages_outside_queues_stay_behind_only_with_consent() {
+        let mut settings = Migration::default();
+        let [amqp, mqtt] = ["amqp", "mqtt/ssl"].map(|it| json!({"listeners": [{"protocol": it}]}));
+        let delayed = [json!({"vhost": "/", "name": "later", "type": "x-delayed-message"})];
+        assert_eq!(check_plugin_stores(&settings, &amqp, &[]), Ok(()));
+        assert!(check_plugin_stores(&settings, &mqtt, &[]).is_err());
+        assert!(check_plugin_stores(&settings, &amqp, &delayed).is_err());
+        settings.leave_plugin_messages = true;
+        assert_eq!(check_plugin_stores(&settings, &mqtt, &delayed), Ok(()));
+    }
 
     #[test]
     fn the_fullest_node_must_have_room_and_no_alarm() {

@@ -131,7 +131,7 @@ impl DeclaredUsers {
         }
     }
 
-    /// Excludes the named users from changes and from deletion.
+    /// Excludes the named users from changes and from deletion. A name can end in `*`.
     #[must_use]
     pub fn keeping(self, kept: Vec<String>) -> Self {
         Self { kept, ..self }
@@ -214,7 +214,12 @@ impl DeclaredUsers {
         let acl = |name: &str| accounts.acls.get(&format!("User:{name}"));
         let is_removed = |name: &&String| {
             *name != administrator
-                && !self.kept.contains(name)
+                && !self.kept.iter().any(|kept| {
+                    kept == *name
+                        || kept
+                            .strip_suffix('*')
+                            .is_some_and(|start| name.starts_with(start))
+                })
                 && self.users.iter().all(|user| user.name != **name)
                 && entries(acl(name)).any(|(_, entry)| entry["resource"] == self.mark)
         };
@@ -364,6 +369,8 @@ mod tests {
         );
         let kept = declaration("a", &[]).keeping(vec!["shop".to_owned()]);
         assert!(summaries(kept, "admin").is_empty(), "its Secret is missing");
+        let kept = declaration("a", &[]).keeping(vec!["sh*".to_owned()]);
+        assert!(summaries(kept, "admin").is_empty(), "it was generated");
     }
 
     #[test]

@@ -110,6 +110,7 @@ fn numbers(count: u32) -> Vec<String> {
 #[ignore = "needs RabbitMQ"]
 fn everything_movable_moves_and_the_rest_is_named() {
     let mut pair = Pair::start((OLD, ""), (NEW, ""));
+    pair.values.migration.allow_single_copy = true;
     let (source, target) = (&pair.source, &pair.target);
     let vhost = "商店/1";
     let own = json!({"src-uri": format!("amqp://user:p%40ss%2Fw%3Ard%2541%26%3F@127.0.0.1:{}/%2F", source.amqp),
@@ -141,7 +142,11 @@ fn everything_movable_moves_and_the_rest_is_named() {
             until("a shovel runs", || {
                 target.get(&["shovels"])[0]["state"] == "running"
             });
-            let backup = pair.release().export().unwrap();
+            let backup = pair
+                .release()
+                .with_values(pair.values.clone())
+                .export()
+                .unwrap();
             assert!(!String::from_utf8_lossy(&backup.documents[0].content).contains("src-uri"));
             thread::sleep(Duration::from_secs(35));
             let late: Vec<_> = numbers(40)
@@ -280,7 +285,11 @@ fn mistakes_are_refused_and_then_corrected() {
         let overview: Value = wait(target.client.get(&target.address, &["overview"], &[])).unwrap();
         overview["queue_totals"]["messages"] == 0
     });
-    let summary = pair.release().import(&documents).unwrap();
+    let summary = pair
+        .release()
+        .with_values(pair.values.clone())
+        .import(&documents)
+        .unwrap();
     for phrase in ["skipped ha-mode", "defaults to quorum", "only one policy"] {
         assert!(summary.contains(phrase), "{summary}");
     }

@@ -10,7 +10,7 @@ use midships_backup::Result;
 use midships_backup::codec::damaged;
 use midships_backup::manifest::{BackupFile, taken};
 use midships_backup::source::RestoreSource;
-use midships_client_redis::Slots;
+use midships_client_redis::{Slots, slot_of};
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
 use midships_engine::task::TaskHandle;
@@ -42,6 +42,8 @@ const COMPRESSED_STRING: u8 = 0xc3;
 pub(super) struct InspectedFile {
     pub object: BackupFile,
     pub slots: Option<Slots>,
+    /// The hash slots that have keys. Only a plain file has this set, because a backup lists its shards.
+    pub used_slots: BTreeSet<u16>,
     pub keys: u64,
     pub large: LargeValues,
     /// The master index, database and hash slot of each large value, including expired ones.
@@ -147,6 +149,7 @@ impl SourceInspection {
                 file: InspectedFile {
                     object: object.clone(),
                     slots,
+                    used_slots: BTreeSet::new(),
                     keys: 0,
                     large: BTreeMap::new(),
                     large_places: BTreeSet::new(),
@@ -368,6 +371,9 @@ impl RdbFileInspector<'_> {
             .value(copy)
             .map_err(|error| unreadable(&self.file.object, &error))?;
         let name = reader.name();
+        if is_plain {
+            self.file.used_slots.insert(slot_of(name).into());
+        }
         self.estimate += self.writer.memory(name, key, &value);
         let Some((master, slot)) = self
             .target

@@ -24,7 +24,7 @@ use midships_operations_rabbitmq::agent::{
 use midships_operations_rabbitmq::cli::ACCESS_FILE;
 use midships_operations_rabbitmq::formation::{FormationDecision, FormationInputs};
 use midships_operations_rabbitmq::topology::full_access;
-use midships_operations_rabbitmq::{NodeNames, compatibility};
+use midships_operations_rabbitmq::{NodeNames, compatibility, new_cluster};
 use secrecy::{ExposeSecret, SecretString};
 use serde_json::json;
 use tokio::net::TcpListener;
@@ -177,6 +177,11 @@ fn setting(key: &str) -> io::Result<String> {
     fs::read_to_string(Path::new("/etc/midships-agent").join(key))
 }
 
+/// The default queue type that the values state for `/`, or an empty string.
+fn stated_queue_type() -> String {
+    setting("queue-type").unwrap_or_default()
+}
+
 fn client(timeout: Duration) -> io::Result<Client> {
     Client::new(INTERNAL_USER, secret(HOOK_PASSWORD)?, timeout).map_err(io::Error::other)
 }
@@ -232,8 +237,8 @@ impl Agent {
         }
     }
 
-    /// Queries the local server. On the founding node, it also creates the administrator before any
-    /// other node can see that server, and so before any pod is ready.
+    /// Queries the local server. On the founding node, it also creates the administrator and the defaults of a new cluster
+    /// before any other node can see that server, and so before any pod is ready.
     async fn local_server(&self) -> io::Result<Result<ServerView, Error>> {
         let (client, address) = (
             client(SERVER_TIMEOUT)?,
@@ -241,7 +246,12 @@ impl Agent {
         );
         let server = nodes::server(&client, &address).await;
         let is_founding = self.state().record.role == MembershipState::Founding;
-        if server.is_ok() && is_founding && !self.state().has_administrator {
+        if let Ok(view) = &server
+            && is_founding
+            && !self.state().has_administrator
+        {
+            let version = Version::of(&view.version).unwrap_or_default();
+            let defaults = new_cluster::definitions(&self.state().record, version);
             let (name, mut user) = (setting("username")?, json!({"tags": ["administrator"]}));
             passwords::set(&mut user, &secret(ADMIN_PASSWORD)?);
             for (id, fields) in [
@@ -250,7 +260,10 @@ impl Agent {
                     DefinitionId::Permission("/".to_owned(), name),
                     full_access(),
                 ),
-            ] {
+            ]
+            .into_iter()
+            .chain(defaults)
+            {
                 client
                     .declare(&address, &id, &fields)
                     .await
@@ -370,7 +383,7 @@ impl Agent {
             .trim()
             .parse()
             .map_err(io::Error::other)?;
-        let decision = FormationInputs {
+        let mut decision = FormationInputs {
             names: &self.names,
             ordinal: self.ordinal,
             replicas,
@@ -378,6 +391,13 @@ impl Agent {
             peers: &peers,
         }
         .decide();
+        if let FormationDecision::Initialize(fresh) = &mut decision
+            && fresh.role == MembershipState::Founding
+        {
+            let version = Version::of(&setting("version")?).unwrap_or_default();
+            fresh.defaults_to_quorum =
+                new_cluster::defaults_to_quorum(version, replicas, &stated_queue_type());
+        }
         let decision = self.guard(decision, &own);
         self.state().is_ready = decision == FormationDecision::Serve;
         self.state().idle_until = (is_settled && decision == FormationDecision::Serve)
@@ -418,6 +438,11 @@ impl Agent {
     fn start(&self, record: &VolumeRecord, status: &str) -> io::Result<()> {
         if !self.volume.is_started() {
             self.volume.complete_cookie(&secret(COOKIE)?)?;
+            self.volume
+                .set_base_configuration(new_cluster::base_configuration(
+                    record,
+                    &stated_queue_type(),
+                ))?;
             self.volume.start(record, &secret(HOOK_PASSWORD)?)?;
         }
         self.announce(status);

@@ -20,9 +20,8 @@ pub(super) fn subject(
     file: &rabbitmq::Desired,
     access: &SecretMounts,
 ) -> Result<BackupOrRestoreServers, Problem> {
-    let administrator = file.values.authentication.username.clone();
     Ok(BackupOrRestoreServers::Metadata(Box::new(
-        release(file, access, TIMEOUT)?.with_administrator(administrator),
+        release(file, access, TIMEOUT)?.with_values(file.values.clone()),
     )))
 }
 

@@ -130,6 +130,11 @@ async fn import(
             DefinitionId::of("vhosts", vhost).is_some_and(|id| existing.contains_key(&id))
         });
     }
+    if !portability::is_export(&export.sections) {
+        // An import resets the type of a virtual host for which the file states none. In an export, that means classic.
+        let own: Value = client.get(address, &["vhosts"], &[]).await?;
+        portability::keep_default_queue_type(&mut export.sections, &own);
+    }
     for skipped in client.prepare_import(address, &mut export).await? {
         log::line(
             Clock::start().now(),

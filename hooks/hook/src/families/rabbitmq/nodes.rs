@@ -116,6 +116,19 @@ impl NodeClient {
         holders.peek().is_some() && holders.all(|it| it.cookie != cookie)
     }
 
+    /// The version that last ran on each pod's volume, from the agents that respond.
+    pub(crate) async fn versions(&self, replicas: u32) -> Vec<(String, String)> {
+        let reports = (0..replicas).map(|ordinal| report(&self.reader, &self.names, ordinal));
+        let reports = futures::future::join_all(reports)
+            .await
+            .into_iter()
+            .flatten();
+        reports
+            .filter(AgentReport::has_data)
+            .map(|it| (self.names.pod(it.ordinal), it.record.version))
+            .collect()
+    }
+
     pub(crate) async fn read(
         &self,
         kubernetes: &kubernetes::Client,

@@ -150,6 +150,18 @@ impl Release for RabbitmqRelease {
         Ok(block_on(wanted.check(&nodes, self.file.values.replicas))??)
     }
 
+    fn running_versions(&self, access: &SecretMounts) -> Vec<(String, String)> {
+        let read = || {
+            let nodes = self.nodes(Credentials::read(
+                &self.file,
+                credentials::directory(access),
+                true,
+            )?)?;
+            block_on(nodes.versions(self.file.values.replicas))
+        };
+        read().unwrap_or_default()
+    }
+
     fn counts(&self, access: &SecretMounts) -> Vec<DataCount> {
         let count = || {
             let credentials = Credentials::read(&self.file, credentials::directory(access), true)?;

@@ -133,6 +133,11 @@ impl SharedVolumes {
         self.run.join("start").exists()
     }
 
+    /// Writes the Erlang configuration that the start script passes to the server.
+    pub(crate) fn set_base_configuration(&self, terms: &str) -> io::Result<()> {
+        replace(&self.run.join("base.config"), terms)
+    }
+
     /// Writes the server's formation settings and lets it start.
     pub(crate) fn start(&self, record: &VolumeRecord, password: &SecretString) -> io::Result<()> {
         // Erlang rejects a cookie that the kubelet has made group-readable for `fsGroup`, and the pod's user may have changed.

@@ -166,6 +166,29 @@ impl Release for DesiredRelease {
         refusal.map_or(Ok(()), |problem| Err(problem.into()))
     }
 
+    fn running_versions(&self, access: &SecretMounts) -> Vec<(String, String)> {
+        let Ok(client) = credentials::client(access) else {
+            return Vec::new();
+        };
+        let versions = self.servers().map(async |server| {
+            let info = stopping::information(&client, server, "server")
+                .await
+                .ok()?;
+            // Valkey also reports the Redis version that it is compatible with.
+            let version = match (self.version.is_valkey(), info.text("valkey_version")) {
+                (true, own) => own,
+                (false, None) => info.text("redis_version"),
+                (false, Some(_)) => None,
+            };
+            Some((server.pod.clone(), version?.to_owned()))
+        });
+        block_on(join_all(versions))
+            .unwrap_or_default()
+            .into_iter()
+            .flatten()
+            .collect()
+    }
+
     fn check_certificate(&self, directory: &Path) -> Result<(), Problem> {
         ServerCertificate::read(directory)?;
         check_bus_usage(self, directory)

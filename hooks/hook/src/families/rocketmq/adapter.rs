@@ -30,6 +30,8 @@ pub(crate) fn addresses(desired: &DesiredRelease) -> Vec<String> {
 pub(crate) struct RocketmqAdapter {
     client: Arc<client::Client>,
     credentials: Option<client::Credentials>,
+    /// The credentials of the target of a transfer, if they differ.
+    alternative: Option<client::Credentials>,
     encryption: Option<client::TlsSettings>,
     /// Maps a pod and its reported start time to its original start time. See
     /// [`Self::keeping_boot`].
@@ -42,22 +44,37 @@ impl RocketmqAdapter {
         credentials: Option<client::Credentials>,
         encryption: Option<client::TlsSettings>,
     ) -> Self {
-        Self {
-            client: Arc::new(
-                client::Client::new(client::Timeouts::default())
-                    .signing_with(credentials.clone())
-                    .encrypting_with(encryption.clone()),
-            ),
+        let plain = client::Client::new(client::Timeouts::default());
+        let adapter = Self {
+            client: Arc::new(plain),
             credentials,
+            alternative: None,
             encryption,
             boots: Arc::default(),
+        };
+        adapter.or_signing_with(None)
+    }
+
+    /// Adds the credentials of a second administrator.
+    pub(crate) fn or_signing_with(self, alternative: Option<client::Credentials>) -> Self {
+        Self {
+            alternative,
+            ..self
         }
+        .with(client::Client::new(client::Timeouts::default()))
     }
 
     /// Returns a copy that reuses its connections, for work that sends a request per queue.
     pub(crate) fn pooled(&self) -> Self {
-        let client = client::Client::reusing_connections(client::Timeouts::default())
+        self.with(client::Client::reusing_connections(
+            client::Timeouts::default(),
+        ))
+    }
+
+    fn with(&self, client: client::Client) -> Self {
+        let client = client
             .signing_with(self.credentials.clone())
+            .or_signing_with(self.alternative.clone())
             .encrypting_with(self.encryption.clone());
         Self {
             client: Arc::new(client),

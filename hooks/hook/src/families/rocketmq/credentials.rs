@@ -4,6 +4,7 @@ use std::path::Path;
 
 use futures::future::join_all;
 use midships_client_rocketmq::answer::NO_PERMISSION;
+use midships_client_rocketmq::credentials::ACL_EXCEPTION;
 use midships_client_rocketmq::{CallError, Client, Credentials, Reply, Request};
 use midships_engine::step::Problem;
 use midships_model::rocketmq::Values;
@@ -11,6 +12,7 @@ use midships_model::rocketmq::access_control::{
     ACCESS_KEY, ACCESS_KEY_MARKS, ACCOUNTS_HOME, ACCOUNTS_KEY, LONGEST_CREDENTIAL, SECRET_KEY,
     SECRET_KEY_MARKS, SHORTEST_OF_ACCOUNTS, is_credential,
 };
+use midships_model::rocketmq_topic_transfer::AccessControl;
 use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::transfer_topic::wish::{BrokerGroupFilter, TransferRequest};
 
@@ -23,9 +25,6 @@ const INNER_CREDENTIALS: &str = "innerClientAuthenticationCredentials";
 
 /// The broker setting that equals `ACCOUNTS_HOME` if the broker started with the Secret's accounts.
 const HOME: &str = "rocketmqHome";
-/// The text by which RocketMQ 4 reports an unsigned or unauthorized request. Its response code is
-/// the generic one (`NettyRemotingAbstract.processRequestCommand`).
-const ACL_EXCEPTION: &str = "AclException";
 
 /// Reads the credentials from a mounted Secret. Returns `None` if no directory is given.
 ///
@@ -65,6 +64,34 @@ pub(crate) fn read(directory: Option<&Path>) -> Result<Option<Credentials>, Prob
     let access_key = read(ACCESS_KEY, ACCESS_KEY_MARKS)?;
     let secret_key = read(SECRET_KEY, SECRET_KEY_MARKS)?;
     Ok(Some(Credentials::new(access_key, secret_key.into())))
+}
+
+/// Reads the keys of a transfer's source and target. A side may have none, unless the values name its Secret.
+///
+/// # Errors
+///
+/// As [`read`].
+pub(crate) fn read_sides(
+    directory: Option<&Path>,
+    named: &AccessControl,
+) -> Result<[Option<Credentials>; 2], Problem> {
+    let side = |subdirectory: &str, secret: &str| {
+        let directory = directory.map(|directory| directory.join(subdirectory));
+        read(
+            directory
+                .filter(|it| !secret.is_empty() || it.join(ACCESS_KEY).exists())
+                .as_deref(),
+        )
+    };
+    Ok(
+        match (
+            side("", &named.secret_name)?,
+            side("target", &named.target_secret_name)?,
+        ) {
+            (None, target) => [target, None],
+            (source, target) => [source, target],
+        },
+    )
 }
 
 /// Checks that brokers which read an accounts file can start with the Secret. Otherwise, they would
@@ -227,7 +254,8 @@ fn credentials_problem(
                     ),
                     remedy: "if the keys were changed in the Secret, put the old ones back. \
                              For another administrator, create the user first: with `mqadmin createUser` on RocketMQ 5, or \
-                             in the accounts of the current Secret on RocketMQ 4"
+                             in the accounts of the current Secret on RocketMQ 4. A transfer between two \
+                             administrators also needs accessControl.targetSecretName"
                         .to_owned(),
                 },
                 None => Problem {
@@ -236,9 +264,9 @@ fn credentials_problem(
                         "broker {} requires authentication, but no Secret is set: {remark}",
                         broker.address
                     ),
-                    remedy: "set accessControl.secretName to an administrator's Secret; to \
-                             disable access control, first upgrade with only \
-                             accessControl.enforced=false"
+                    remedy: "set accessControl.secretName to an administrator's Secret, which is \
+                             FULLNAME-keys for generated keys. To disable access control, keep \
+                             that name in the upgrade that sets accessControl.enforced=false"
                         .to_owned(),
                 },
             })

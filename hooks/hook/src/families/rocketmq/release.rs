@@ -392,13 +392,18 @@ fn new_adapter(
     is_run: bool,
 ) -> Result<RocketmqAdapter, Failure> {
     let (signed, tls) = (access.credentials.as_deref(), access.tls.as_deref());
-    let read = credentials::read(signed)
-        .and_then(|signed| Ok((signed, tls::encryption(tls, desired.requires_tls())?)));
-    let (credentials, encryption) = match read {
+    let read = match desired {
+        DesiredRelease::Rocketmq { .. } => credentials::read(signed).map(|own| [own, None]),
+        DesiredRelease::TopicTransfer(file) => {
+            credentials::read_sides(signed, &file.values.access_control)
+        }
+    };
+    let read = read.and_then(|signed| Ok((signed, tls::encryption(tls, desired.requires_tls())?)));
+    let ([credentials, alternative], encryption) = match read {
         // Invalid Secrets must not block an uninstall. Continue in plaintext without credentials:
         // servers that require authentication reject the requests, and no signature is sent without
         // TLS.
-        Err(_) if is_delete => (None, None),
+        Err(_) if is_delete => ([None, None], None),
         read => read?,
     };
     if let (DesiredRelease::Rocketmq { file }, false) = (desired, is_delete) {
@@ -408,7 +413,7 @@ fn new_adapter(
     if let (Some(directory), DesiredRelease::Rocketmq { .. }, true) = (tls, desired, is_run) {
         tls::check_secret(directory)?;
     }
-    Ok(RocketmqAdapter::new(credentials, encryption))
+    Ok(RocketmqAdapter::new(credentials, encryption).or_signing_with(alternative))
 }
 
 #[cfg(test)]

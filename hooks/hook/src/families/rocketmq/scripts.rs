@@ -6,6 +6,7 @@ use std::time::Duration;
 use clap::{Args, ValueEnum};
 use midships_client_rocketmq::{CallError, Client, Reply, Request, Timeouts};
 use midships_engine::step::Problem;
+use midships_model::rocketmq::pause;
 use midships_operations_rocketmq::view::{OPEN, PERMISSION_SETTING, READ_ONLY};
 use tokio::time::Instant;
 
@@ -64,6 +65,10 @@ pub(crate) enum RequestCode {
     Close,
     /// Make a broker writable (also request code 25)
     Open,
+    /// Make a master read-only for the restart of its only replica
+    Pause,
+    /// End that pause
+    Resume,
     /// Get a broker's configuration
     #[value(name = "26")]
     BrokerConfiguration,
@@ -201,12 +206,23 @@ fn request(arguments: &SendArguments) -> Request {
     let group = arguments.group.clone().unwrap_or_default();
     let mut entry = arguments.entry.as_deref().unwrap_or_default().split(' ');
     let mut word = || entry.next().unwrap_or_default().to_owned();
-    let permit = |permission: &str| Request::UpdateBrokerConfiguration {
-        properties: [(PERMISSION_SETTING.to_owned(), permission.to_owned())].into(),
+    let set = |settings: &[(&str, &str)]| Request::UpdateBrokerConfiguration {
+        properties: settings
+            .iter()
+            .map(|&(name, value)| (name.to_owned(), value.to_owned()))
+            .collect(),
     };
     match arguments.command {
-        RequestCode::Close => permit(READ_ONLY),
-        RequestCode::Open => permit(OPEN),
+        RequestCode::Close => set(&[(PERMISSION_SETTING, READ_ONLY)]),
+        RequestCode::Open => set(&[(PERMISSION_SETTING, OPEN)]),
+        RequestCode::Pause => set(&[
+            (PERMISSION_SETTING, READ_ONLY),
+            (pause::SETTING, pause::BEGUN),
+        ]),
+        RequestCode::Resume => set(&[
+            (PERMISSION_SETTING, OPEN),
+            (pause::SETTING, pause::POSSIBLE),
+        ]),
         RequestCode::BrokerConfiguration => Request::BrokerConfiguration,
         RequestCode::RuntimeInformation => Request::RuntimeInformation,
         RequestCode::ReplicationStatus => Request::ReplicationStatus,

@@ -7,6 +7,8 @@ use midships_backup_brokers::rocketmq::users::{self, User};
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
 use midships_model::rocketmq::access_control::DeclaredUser;
+use midships_model::rocketmq::access_control::GENERATED_APPLICATION;
+use midships_model::rocketmq::access_control::name_stem;
 use midships_model::rocketmq::access_control::{ACCOUNTS_KEY, SECRET_KEY};
 use midships_operations_rocketmq::Broker;
 
@@ -19,6 +21,9 @@ use crate::output::log;
 
 /// The directory with one file per user, which holds that user's secret key.
 const MOUNT: &str = "/etc/midships-users";
+/// The directory with the keys of the connection Secret's user.
+const APPLICATION: &str = "/etc/midships-connection";
+
 /// How long new brokers may take to start before the operations go on without them.
 const START: Duration = Duration::from_mins(5);
 
@@ -42,9 +47,21 @@ fn lists(accounts: &str, name: &str) -> bool {
     names.any(|listed| listed == name)
 }
 
-fn secret_key(user: &DeclaredUser) -> Option<String> {
-    let text = std::fs::read_to_string(Path::new(MOUNT).join(&user.name)).ok()?;
+fn read_key(file: &Path) -> Option<String> {
+    let text = std::fs::read_to_string(file).ok()?;
     Some(text.trim_end_matches('\n').to_owned()).filter(|key| !key.trim().is_empty())
+}
+
+fn secret_key(user: &DeclaredUser) -> Option<String> {
+    read_key(&Path::new(MOUNT).join(&user.name))
+}
+
+/// The Secret of the generated application user, if the release has one.
+fn generated_application(file: &ClusterValues) -> Option<&str> {
+    let connection = &file.values.shared.connection_secret;
+    let secret = connection.account_secret_name.as_deref()?;
+    let is_generated = secret == format!("{}-{GENERATED_APPLICATION}", file.full_name);
+    (is_generated && connection.enabled && connection.generate_user == Some(true)).then_some(secret)
 }
 
 /// The declared users of a release whose brokers store users.
@@ -111,8 +128,20 @@ impl DeclaredUsers {
                 }
             }
         }
+        let mut kept: Vec<_> = faults.iter().map(|(user, _)| user.name.clone()).collect();
+        let [name, key] =
+            ["username", "password"].map(|file| read_key(&Path::new(APPLICATION).join(file)));
+        if let Some((secret, (name, key))) = generated_application(file).zip(name.zip(key)) {
+            users.push(User::new(
+                &DeclaredUser::application(&name, secret),
+                key.into(),
+            ));
+        } else if values.shared.connection_secret.generate_user == Some(true) {
+            // Clients can still have the generated keys, although the connection Secret no longer does.
+            let secret = format!("{}-{GENERATED_APPLICATION}", file.full_name);
+            kept.push(format!("{}*", name_stem(&secret)));
+        }
         let owner = hash(&format!("{}/{}", file.namespace, file.full_name));
-        let kept = faults.iter().map(|(user, _)| user.name.clone()).collect();
         Some(Self {
             declaration: users::DeclaredUsers::new(&owner, users).keeping(kept),
             servers: servers.clone(),

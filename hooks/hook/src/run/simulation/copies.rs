@@ -27,6 +27,7 @@ pub(crate) static BROKERS: LazyLock<DesiredRelease> = LazyLock::new(|| {
         document["fullName"],
         document["values"]["brokers"]["groups"],
     ) = (json!("r"), json!(2));
+    document["values"]["brokers"]["replicasPerGroup"] = json!(1);
     DesiredRelease {
         patience_seconds: 20,
         ..DesiredRelease::of(&serde_json::from_value(document).unwrap(), None)

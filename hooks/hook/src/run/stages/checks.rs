@@ -3,6 +3,7 @@
 use midships_actions::checks::{RESTARTS, open_plan};
 use midships_engine::step::Problem;
 use midships_engine::world::StoreFault;
+use midships_model::version::numbers;
 use midships_operations_guards::checks::{foreign_services, rename};
 use midships_operations_guards::volumes::moves;
 
@@ -39,6 +40,7 @@ pub(crate) fn rendering(
         }
     }
     if env.is_offline() {
+        installation.check_defaults()?;
         installation.check_advisories()?;
     }
     Ok(())
@@ -67,6 +69,35 @@ pub(crate) fn leftovers(
         Some(problem) if it.is_rollback() && it.was_reconciled => Err(problem.into()),
         _ => Ok(()),
     }
+}
+
+/// Refuses a tag that the chart has chosen if a server runs a later patch of that series. A rollback restores a tag that has run before.
+pub(crate) fn patch_release(
+    run: &JobRun<'_, impl Environment>,
+    it: &InstalledRelease,
+) -> Result<(), Problem> {
+    match &it.rollout.rendering.exact_tag {
+        Some(tag) if run.phase == Phase::Before && !it.is_rollback() && !it.is_return => {
+            require_no_older_patch(tag, run.release.running_versions(run.access))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn require_no_older_patch(tag: &str, running: Vec<(String, String)>) -> Result<(), Problem> {
+    let chosen = numbers(tag);
+    let is_later =
+        |version: &str| numbers(version).get(..2) == chosen.get(..2) && numbers(version) > chosen;
+    let later = running.into_iter().filter(|(_, version)| is_later(version));
+    later
+        .max_by_key(|(_, version)| numbers(version))
+        .map_or(Ok(()), |(pod, version)| {
+            Err(Problem::new(
+                "server.image.exactTag",
+                format!("this chart would run {tag}, but pod {pod} already runs {version}"),
+                format!("set server.image.tag to {version}, or use a newer chart"),
+            ))
+        })
 }
 
 /// Refuses an action while the journal has an unfinished operation, unless that operation's name
@@ -115,4 +146,28 @@ pub(crate) fn deleted_claims(
     }
     run.warn(&[format_problem(&problem)]);
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_later_patch_of_the_same_series_refuses_the_charts_tag() {
+        let check = |versions: &[&str]| {
+            let running = versions
+                .iter()
+                .map(|it| ("pod".to_owned(), (*it).to_owned()));
+            require_no_older_patch("7.2.17", running.collect())
+        };
+        assert_eq!(
+            check(&["7.2.9", "7.2.17", "7.0.20", "7.4.1", "7.2", ""]),
+            Ok(())
+        );
+        let problem = check(&["7.2.18", "7.2.100", "7.2.9"]).unwrap_err();
+        assert!(
+            problem.remedy.contains("server.image.tag to 7.2.100"),
+            "{problem:?}"
+        );
+    }
 }

@@ -118,6 +118,7 @@ fn perform(
         Stage::Preflight => {
             release.preflight(values, access)?;
             if !installation.is_new() {
+                checks::patch_release(run, installation)?;
                 let applied = rollout.applied_desired().map(DesiredRelease::view);
                 release.check_changes(
                     &installation.changes().unwrap_or_default(),

@@ -15,6 +15,8 @@ pub(crate) const NEXT_TEMPLATE: &str = "midships/next-template";
 /// The pod annotation that lets Cluster Autoscaler evict a pod with temporary volumes. It can be
 /// set on a running pod, so it needs no restart.
 const SCALE_DOWN: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
+/// The pod label that a `NetworkPolicy` selects. It can be set on a running pod too.
+const CHECKS_DEFAULTS: &str = "midships/checks-defaults";
 /// The subcommands with which server pods run the hook image.
 const HOOK_COMMANDS: [&str; 3] = ["place", "rabbitmq-agent", "service-address"];
 
@@ -71,6 +73,15 @@ fn is_equivalent(mut templates: [PodTemplateSpec; 2], is_volatile: bool) -> bool
     let differs = templates[0] != templates[1];
     for template in &mut templates {
         take_scale_down(template);
+        let metadata = template.metadata.get_or_insert_default();
+        metadata
+            .labels
+            .get_or_insert_default()
+            .remove(CHECKS_DEFAULTS);
+        // A new preStop hook would not even run in the restart that brings it.
+        for container in template.spec.iter_mut().flat_map(containers) {
+            container.lifecycle = None;
+        }
         template.spec.iter_mut().for_each(ignore_hook_image);
         if is_volatile {
             template
@@ -107,6 +118,11 @@ pub(crate) fn relabel(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Ve
         let mut target = TargetObject::new(ObjectKind::Pod, pod);
         target.labels.insert(REVISION.to_owned(), next.to_owned());
         let wanted = template(set);
+        if let value @ "true" = wanted.label(CHECKS_DEFAULTS) {
+            target
+                .labels
+                .insert(CHECKS_DEFAULTS.to_owned(), value.to_owned());
+        }
         match wanted.annotation(SCALE_DOWN) {
             value if value == pod.annotation(SCALE_DOWN) => target,
             value => target.annotated(SCALE_DOWN, Some(value).filter(|it| !it.is_empty())),

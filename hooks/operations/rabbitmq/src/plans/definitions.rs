@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use midships_client_rabbitmq::definitions::{DefinitionId, Definitions};
+use midships_client_rabbitmq::definitions::{DefinitionId, Definitions, no_delivery_limit};
+use midships_model::rabbitmq::topology::DEFAULT_VHOST;
 
 use super::recovery::may_replace_nodes;
 use super::{JobKind, NOTHING, Plan, PlanContext};
@@ -113,5 +114,24 @@ pub(crate) fn rotate_passwords(context: &PlanContext<'_>) -> Plan {
 
 pub(crate) fn declare_topology(context: &PlanContext<'_>) -> Plan {
     check_topology(context)?;
-    apply(context, topology::declared(&context.desired.values), true)
+    let (entry, mut wanted) = (
+        context.cluster.entry()?,
+        topology::declared(&context.desired.values),
+    );
+    // All virtual hosts follow `/`, which has no delivery limit in a cluster that was created without one.
+    if !entry
+        .objects([DefinitionId::DeliveryPolicy(DEFAULT_VHOST.to_owned())])?
+        .is_empty()
+    {
+        let known = wanted.keys().chain(entry.bookkeeping()?.keys());
+        let policies = known.filter_map(|id| match id {
+            DefinitionId::Vhost(name) => Some((
+                DefinitionId::DeliveryPolicy(name.clone()),
+                no_delivery_limit(),
+            )),
+            _ => None,
+        });
+        wanted.extend(policies.collect::<Vec<_>>());
+    }
+    apply(context, wanted, true)
 }

@@ -27,6 +27,27 @@ fn pods_that_start_and_die_in_any_order_form_one_cluster() {
 }
 
 #[test]
+fn a_node_that_joins_takes_the_defaults_of_its_cluster() {
+    for is_quorum in [false, true] {
+        let mut release = Release::running(3, V4_3);
+        release.edit(|cluster| {
+            for disk in cluster.disks.values_mut() {
+                disk.record.defaults_to_quorum = is_quorum;
+            }
+            cluster.lose_disk(0);
+        });
+        release.values.replicas = 5;
+        release.upgrade().unwrap();
+        let disks = release.cluster().disks;
+        assert!(
+            disks
+                .values()
+                .all(|disk| disk.record.defaults_to_quorum == is_quorum)
+        );
+    }
+}
+
+#[test]
 fn a_blank_first_pod_never_starts_alone() {
     let release = Release::running(3, V4_3);
     release.edit(|cluster| {

@@ -1,7 +1,7 @@
 //! Whole upgrades, with their refusals.
 
 use midships_client_rabbitmq::QueueType;
-use midships_client_rabbitmq::definitions::DefinitionId;
+use midships_client_rabbitmq::definitions::{DefinitionId, no_delivery_limit};
 use midships_engine::repair::HealingOutcome;
 use midships_engine::step::Phase;
 use midships_model::fields::ByteQuantity;
@@ -203,6 +203,33 @@ fn the_administrator_keeps_access_to_a_removed_virtual_host() {
     release.upgrade().unwrap();
     let access = DefinitionId::Permission("shop".to_owned(), "admin".to_owned());
     assert!(release.cluster().definitions.contains_key(&access));
+}
+
+#[test]
+fn virtual_hosts_lose_their_delivery_limit_only_in_a_cluster_that_was_created_without_one() {
+    let policy = |vhost: &str| DefinitionId::DeliveryPolicy(vhost.to_owned());
+    for is_new in [false, true] {
+        let mut release = Release::running(1, V4_3);
+        release.edit(|cluster| {
+            cluster
+                .definitions
+                .insert(DefinitionId::Vhost("by-hand".to_owned()), json!({}));
+            cluster
+                .definitions
+                .extend(is_new.then(|| (policy("/"), no_delivery_limit())));
+        });
+        release.values.topology.vhosts = from_value(json!([{"name": "shop"}])).unwrap();
+        release.upgrade().unwrap();
+        release.values.topology.vhosts.clear();
+        release.upgrade().unwrap();
+        for vhost in ["/", "shop", "by-hand"] {
+            assert_eq!(
+                release.cluster().definitions.contains_key(&policy(vhost)),
+                is_new,
+                "{vhost}"
+            );
+        }
+    }
 }
 
 #[test]

@@ -1,10 +1,11 @@
-//! Chooses the switchovers after which a majority of a cluster's masters survives the loss of any zone.
+//! Chooses the switchovers after which a majority of a cluster's masters survives the loss of any zone, or of any node.
 
 use std::collections::{BTreeSet, VecDeque};
 
 use midships_engine::step::{Limits, Problem, Verdict};
 use midships_model::zones::{critical_zone, is_critical};
 use midships_operations_workloads::verdict::wait;
+use serde::{Deserialize, Serialize};
 
 use super::condition::{Assessment, StepBehavior, switchover_limits};
 use super::serving::serving;
@@ -18,8 +19,19 @@ type ZoneSwitchover<'a> = (&'a str, &'a str);
 
 /// Spreads the masters across zones.
 pub(crate) struct SpreadMastersStep<'a> {
+    pub domain: FailureDomain,
     pub cluster: &'a str,
     pub shards: &'a [Shard],
+}
+
+/// What can fail together.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+pub enum FailureDomain {
+    /// A zone. The user has asked for this spread, so it must succeed.
+    #[default]
+    Zone,
+    /// A node. The masters are spread as far as the nodes allow.
+    Node,
 }
 
 impl StepBehavior for SpreadMastersStep<'_> {
@@ -32,25 +44,35 @@ impl StepBehavior for SpreadMastersStep<'_> {
     }
 
     fn queries(&self, _: &Observation) -> Vec<Query> {
-        queries(self.cluster, self.shards)
+        queries(self.domain, self.cluster, self.shards)
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        Ok(assess(self.cluster, self.shards, seen))
+        Ok(assess(self.domain, self.cluster, self.shards, seen))
     }
 }
 
-pub(crate) fn queries(cluster: &str, shards: &[Shard]) -> Vec<Query> {
+pub(crate) fn queries(domain: FailureDomain, cluster: &str, shards: &[Shard]) -> Vec<Query> {
     let servers = ask_nodes(shards).chain(ask_health(shards));
-    servers.chain([Query::Zones(cluster.to_owned())]).collect()
+    let places = match domain {
+        FailureDomain::Zone => Query::Zones(cluster.to_owned()),
+        FailureDomain::Node => Query::Inventory(cluster.to_owned()),
+    };
+    servers.chain([places]).collect()
 }
 
 /// Switches over one shard at a time, and only while the whole cluster is healthy.
-pub(crate) fn assess(cluster: &str, shards: &[Shard], seen: &Observation) -> Verdict<Command> {
-    evaluate(cluster, shards, seen).unwrap_or_else(wait)
+pub(crate) fn assess(
+    domain: FailureDomain,
+    cluster: &str,
+    shards: &[Shard],
+    seen: &Observation,
+) -> Verdict<Command> {
+    evaluate(domain, cluster, shards, seen).unwrap_or_else(wait)
 }
 
 fn evaluate(
+    domain: FailureDomain,
     cluster: &str,
     shards: &[Shard],
     seen: &Observation,
@@ -62,12 +84,26 @@ fn evaluate(
     if let Verdict::Wait { why, .. } = serving(&landscape, view) {
         return Err(why);
     }
-    let Some(Ok(Answer::Zones(zones))) = seen.answer(&Query::Zones(cluster.to_owned())) else {
-        return Err("cannot list EndpointSlices from the Kubernetes API".to_owned());
+    let (noun, places) = match (domain, seen.answer(&Query::Zones(cluster.to_owned()))) {
+        (FailureDomain::Zone, Some(Ok(Answer::Zones(zones)))) => ("zone", zones.clone()),
+        (FailureDomain::Zone, _) => {
+            return Err("cannot list EndpointSlices from the Kubernetes API".to_owned());
+        }
+        (FailureDomain::Node, _) => {
+            let inventory = view
+                .inventory(cluster)
+                .map_err(|silent| describe_failures(&[silent]))?;
+            let pods = inventory.members.iter().map(|member| &member.pod);
+            (
+                "node",
+                pods.map(|pod| (pod.name.clone(), pod.node.clone()))
+                    .collect(),
+            )
+        }
     };
     let zone = |server: &Server| {
-        let found = zones.get(&server.pod).and_then(Option::as_deref);
-        found.ok_or_else(|| format!("the zone of pod {} is unknown", server.pod))
+        let found = places.get(&server.pod).and_then(Option::as_deref);
+        found.ok_or_else(|| format!("the {noun} of pod {} is unknown", server.pod))
     };
     let (mut masters, mut switches, mut replicas) = (Vec::new(), Vec::new(), Vec::new());
     for shard in shards {
@@ -83,13 +119,17 @@ fn evaluate(
     let Some((critical, held)) = critical_zone(&masters, masters.len()) else {
         return Ok(Verdict::Done);
     };
-    let why = format!("zone {critical} holds {held} of {} masters", masters.len());
+    let why = format!(
+        "{noun} {critical} holds {held} of {} masters",
+        masters.len()
+    );
     Ok(
         match next_switch(critical, &masters, &switches).and_then(|index| replicas.get(index)) {
             Some(replica) => Verdict::Act {
                 commands: vec![Command::switchover(&replica.address)],
                 why: format!("{why}; switching over to pod {}", replica.pod),
             },
+            None if domain == FailureDomain::Node => Verdict::Done,
             None => Verdict::Fail(Problem {
                 object: "zones.enabled".to_owned(),
                 why: format!("{why}, and no switchover can change that"),

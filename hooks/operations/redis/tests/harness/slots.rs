@@ -225,7 +225,7 @@ fn flushes_of(cluster: &SimulatedCluster) -> BTreeSet<&str> {
 #[test]
 fn masters_write_before_they_acknowledge_as_long_as_slots_move() {
     for (replicas, usual, moving) in [
-        (1, "everysec", "no"),
+        (1, "everysec", "always"),
         (0, "everysec", "always"),
         (1, "always", "always"),
         (0, "no", "no"),

@@ -141,7 +141,14 @@ impl SimulatedCluster {
                 identity.pod
             ));
         }
-        if !identity.is_master() && self.desired.synchronous && drainable && !drained {
+        let mut others = self
+            .brokers
+            .iter()
+            .filter(group)
+            .filter(|other| other.identity.pod != identity.pod);
+        let is_needed =
+            !others.any(|other| !other.identity.is_master() && other.state == BrokerState::Up);
+        if !identity.is_master() && self.desired.synchronous && is_needed && drainable && !drained {
             return Some(format!(
                 "replica {} was restarted while clients waited for it",
                 identity.pod

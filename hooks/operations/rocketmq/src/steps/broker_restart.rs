@@ -7,6 +7,7 @@ use midships_client_kubernetes::Pod;
 use midships_client_rocketmq::Request;
 use midships_client_rocketmq::system::is_temporary;
 use midships_engine::step::{Memory, Moment, Problem, Progress, RequestFailure, Verdict};
+use midships_model::rocketmq::pause;
 use midships_operations_workloads::verdict::{act, wait, wait_with};
 use serde::{Deserialize, Serialize};
 
@@ -130,13 +131,17 @@ struct BrokerObservation<'a> {
 
 /// The master that producers must leave while a broker is down, if any.
 ///
-/// That is the broker itself if it is a master. For a replica, it is the group's master if
+/// That is the broker itself if it is a master. For the only replica of a group, it is the master if
 /// replication is synchronous and roles are fixed: an elected master stops waiting for a replica
 /// that is down.
 fn affected<'a>(scene: &'a PlanContext, broker: &'a Broker) -> Option<&'a Broker> {
+    let group = scene
+        .brokers
+        .iter()
+        .filter(|other| other.name == broker.name && !scene.leaving.contains(&other.pod));
     if broker.is_master() {
         Some(broker)
-    } else if scene.synchronous && !scene.is_elected() {
+    } else if scene.synchronous && !scene.is_elected() && group.count() <= 2 {
         scene.master_of(broker)
     } else {
         None
@@ -523,7 +528,16 @@ impl BrokerObservation<'_> {
     ) -> Result<Option<Verdict<Command>>, RequestFailure> {
         if open {
             let why = format!("making broker {} read-only", master.pod);
-            return Ok(Some(act([close(self.scene, master)], why)));
+            let mut properties = closed(self.scene);
+            let mark = self
+                .view
+                .settings(&master.address)?
+                .properties
+                .get(pause::SETTING);
+            if master.pod != self.broker.pod && mark.is_some_and(|mark| mark == pause::POSSIBLE) {
+                properties.push((pause::SETTING, pause::BEGUN.to_owned()));
+            }
+            return Ok(Some(act([update(master, properties)], why)));
         }
         let stored = self.view.log_end(&master.address)?;
         let turning = producer_switch_progress(self.seen, self.scene.route_refresh_seconds, stored);
@@ -673,8 +687,8 @@ impl BrokerObservation<'_> {
 
 /// Makes a master read-only. It still stores some messages, such as retries, so with controllers it
 /// must then wait for every electable replica before it acknowledges.
-fn close(scene: &PlanContext, master: &Broker) -> Command {
-    update(master, permission(scene, READ_ONLY, true))
+fn closed(scene: &PlanContext) -> Vec<(&'static str, String)> {
+    permission(scene, READ_ONLY, true)
 }
 
 /// Whether a broker is read-only, or still waits for all in-sync replicas (`allAckInSyncStateSet`)

@@ -52,6 +52,16 @@ fn where_sends_wait_for_replicas_clients_turn_away_before_one_goes() {
 }
 
 #[test]
+fn a_second_replica_confirms_the_sends_while_the_first_restarts() {
+    let before = synchronous(desired(1, 2, 2, true));
+    let after = with_template(before.clone(), "b2", "5.4.0");
+    let start = standing(&before, "5.4.0").applied(&after);
+    let operation = RestartBrokers::new(after, Phase::After);
+    let counts = try_out("two-replicas", start, &operation, RESTARTS);
+    assert_eq!(counts.steps.len(), 7);
+}
+
+#[test]
 fn elected_masters_hand_their_groups_over_before_they_go() {
     for (name, before) in [
         ("elected", elected(desired(2, 2, 1, true))),

@@ -138,6 +138,7 @@ kinds! {
     ConsumersStuck,      "consumers-stuck",      Warning,  Other,   "Consumers are stuck",                  "消费者停滞";
     ConsumersMissing,    "consumers-missing",    Warning,  Other,   "Messages wait without a consumer",     "消息积压且没有消费者";
     Backlog,             "backlog",              Warning,  Other,   "Consumers are falling behind",         "消费者处理落后";
+    DeliveryLimit,       "delivery-limit",       Notice,   Other,   "Redelivered messages can be dropped",  "重新投递的消息可能被丢弃";
     DeadLetters,         "dead-letters",         Warning,  Other,   "There are dead letters",               "存在死信";
     CertificateExpiring, "certificate-expiring", Warning,  Other,   "The TLS certificate expires soon",     "TLS 证书即将过期";
     CaExpiresFirst,      "ca-expires-first",     Warning,  Other,   "The CA will not outlast the renewal",  "CA 无法持续到证书续期之后";

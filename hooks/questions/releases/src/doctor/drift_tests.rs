@@ -344,3 +344,27 @@ fn queues_are_judged_by_what_they_are_for() {
         assert_eq!(found, Vec::from_iter(expected), "{queue}");
     }
 }
+
+#[test]
+fn only_the_default_delivery_limit_without_a_dead_letter_target_is_reported() {
+    for (policy, is_reported) in [
+        (json!({}), true),
+        (json!({"delivery-limit": -1}), false),
+        (json!({"dead-letter-exchange": "failed"}), false),
+        (Value::Null, false),
+    ] {
+        let flow = rabbitmq_flow::MessageFlowStatistics {
+            queues: vec![
+                json!({"name": "jobs", "type": "quorum", "effective_policy_definition": policy}),
+            ],
+            ..<_>::default()
+        };
+        let found = judged(|found| rabbitmq_flow::examine(&rabbitmq(), &flow, found));
+        let ids: Vec<_> = found.findings.iter().map(|it| it.id).collect();
+        assert_eq!(
+            ids,
+            Vec::from_iter(is_reported.then_some("delivery-limit")),
+            "{policy}"
+        );
+    }
+}

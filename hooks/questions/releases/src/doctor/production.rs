@@ -77,7 +77,8 @@ mod tests {
 
     #[test]
     fn a_notice_has_a_command_only_if_it_helps() {
-        let values = json!(redis_cluster::Values::default());
+        let mut values = json!(redis_cluster::Values::default());
+        values["shards"]["announceHostnames"] = json!(false);
         let mut seen = healthy(redis_cluster::CHART, values, &[]);
         let notice = |seen: &ReleaseSnapshot, id: &str| {
             let mut found = Diagnosis::default();

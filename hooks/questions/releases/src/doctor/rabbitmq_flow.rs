@@ -268,8 +268,36 @@ pub(super) fn examine(seen: &ReleaseSnapshot, flow: &MessageFlowStatistics, foun
             );
         }
     }
+    default_delivery_limit(seen, flow, found);
     unroutable(seen, flow, found);
     shovels(seen, flow, found);
+}
+
+/// Reports the quorum queues that have RabbitMQ 4's default delivery limit and no dead-letter target. A new queue has no statistics yet.
+fn default_delivery_limit(
+    seen: &ReleaseSnapshot,
+    flow: &MessageFlowStatistics,
+    found: &mut Diagnosis,
+) {
+    let mut dropping = flow.queues.iter().filter(|queue| {
+        queue["type"] == "quorum"
+            && !queue["effective_policy_definition"].is_null()
+            && ["delivery-limit", "dead-letter-exchange"]
+                .iter()
+                .all(|key| setting(queue, key).is_null())
+    });
+    if let Some((vhost, name)) = dropping
+        .next()
+        .map(name)
+        .filter(|_| seen.values().version() != "3.13")
+    {
+        let evidence = format!(
+            "queue {name} in vhost {vhost} and {} more drop a message after 20 redeliveries",
+            dropping.count()
+        );
+        let advice = "Give them a dead-letter target, or lift the limit as docs/rabbitmq/topology.md describes.";
+        found.add(FindingKind::DeliveryLimit, evidence, Remedy::advise(advice));
+    }
 }
 
 /// How a queue that is at its length limit treats further messages.

@@ -99,7 +99,7 @@ fn patch_versions(topology: &Topology, found: &mut Diagnosis) {
         found.add(
             FindingKind::MixedPatchVersions,
             format!("the servers run {}", Vec::from_iter(versions).join(", ")),
-            Remedy::advise("Set server.image.tag to the newest of them, so that every node runs the same version."),
+            Remedy::advise("Set server.image.exactTag to true, or server.image.tag to the newest of them, so that every node runs the same version."),
         );
     }
 }

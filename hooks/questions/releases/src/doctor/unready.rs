@@ -9,6 +9,7 @@ use midships_client_kubernetes::Client;
 use midships_client_kubernetes::fields::data_mount;
 use midships_client_kubernetes::logs::ContainerLog;
 
+use super::reason_code::CodedLine;
 use super::start_failure::{self, StartFailureCause};
 use super::start_wait::PeerWait;
 use crate::details::{component_of, running_containers};
@@ -82,6 +83,10 @@ async fn present_reason(client: &Client, pod: &Pod) -> Option<String> {
     if containers.iter().any(|container| container.name == "agent") {
         return log_lines(client, pod, "agent").await.pop();
     }
+    let last = log_lines(client, pod, name).await.pop().unwrap_or_default();
+    if let Some(coded) = CodedLine::parse(&last).filter(|coded| coded.code == "default-changed") {
+        return Some(coded.text.to_owned());
+    }
     let probe = containers
         .iter()
         .find(|it| it.name == *name)?
@@ -127,6 +132,6 @@ pub(super) async fn read(client: &Client, pod: &Pod) -> UnreadyReasons {
             || probe
                 .as_ref()
                 .is_some_and(|probe| probe.contains(LOST_VOLUME)),
-        probe: probe.map(|probe| probe.trim().chars().take(300).collect()),
+        probe: probe.map(|probe| probe.trim().chars().take(400).collect()),
     }
 }

@@ -35,7 +35,7 @@ pub(crate) const FAMILY: Family = Family {
     end_of_support: |values| {
         let version: Version = values.known_version()?;
         let name = version.name();
-        (version < Version::V4_3)
+        (!version.support().is_maintained())
             .then(|| format!("community support for RabbitMQ {name} has ended"))
     },
     lacks_failover: |_, values| {

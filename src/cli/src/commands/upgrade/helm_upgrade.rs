@@ -8,6 +8,7 @@ use midships_generate::{Masker, has_secret};
 use midships_model::version::numbers;
 use serde_json::{Value, json};
 
+use super::kept_defaults::KeptDefaults;
 use super::managed::AppliedChart;
 use super::preview::UpgradePreview;
 use super::{chart, effects, manifests, plan};
@@ -110,14 +111,11 @@ impl<'a> HelmUpgrade<'a> {
         printer: &mut Printer<'_>,
     ) -> Result<Revision, Error> {
         let options = self.options;
-        let mut helm = self.helm(&self.chart, "--reset-then-reuse-values");
-        let values = ReadableValues::new(&options.values)?;
-        add_values(&mut helm, &values.paths, &options.flags);
         let (planned, edits) = thread::scope(|scope| {
             let edits = scope.spawn(|| self.compare_rendering());
-            (self.dry_run(&mut helm), edits.join())
+            (self.plan_keeping_defaults(), edits.join())
         });
-        let planned = planned?;
+        let (planned, kept) = planned?;
         self.require_same_chart(&planned)?;
         if let Some(reused) = &self.reused {
             let named = history::paths_set_by(&options.values, &options.flags);
@@ -137,15 +135,42 @@ impl<'a> HelmUpgrade<'a> {
         self.require_whole_lists(&planned)?;
         *preview = effects::of_values(&self.applied, &planned)?;
         preview.notes.extend(edits);
+        preview.keep_defaults(kept);
         self.describe_failure(&planned, preview)?;
         let selector = format!("--selector=app.kubernetes.io/instance={}", options.release);
         let live = self
             .tools
             .list(&["statefulsets,pods", &selector, "--show-managed-fields"])?;
         effects::add_objects(&self.applied, &planned, &live, preview);
-        preview.helm_command = Some(self.equivalent_command(&planned));
+        preview.helm_command =
+            Some(self.equivalent_command(&planned, preview.kept_defaults.as_ref()));
         self.describe_plan(&planned, preview, printer);
         Ok(planned)
+    }
+
+    /// Renders the upgrade. If the chart refuses because a default has changed, this adds the values that the refusal names, and
+    /// returns them with the steps that adopt the defaults.
+    fn plan_keeping_defaults(&self) -> Result<(Revision, Option<KeptDefaults>), Error> {
+        let values = ReadableValues::new(&self.options.values)?;
+        let render = |first: &[PathBuf]| {
+            let mut helm = self.helm(&self.chart, "--reset-then-reuse-values");
+            add_values(
+                &mut helm,
+                &[first, &values.paths].concat(),
+                &self.options.flags,
+            );
+            self.dry_run(&mut helm)
+        };
+        let refusal = match render(&[]) {
+            Ok(planned) => return Ok((planned, None)),
+            Err(refusal) => refusal,
+        };
+        let Some(kept) = KeptDefaults::read(&refusal.to_string()) else {
+            return Err(refusal);
+        };
+        let file = self.scratch.join("kept.json");
+        chart::write_json(&file, &kept.values)?;
+        Ok((render(&[file])?, Some(kept)))
     }
 
     /// Adds the plan of the pre-upgrade Job. `plan` reproduces the Job only for running servers that keep their volumes.
@@ -351,7 +376,7 @@ impl<'a> HelmUpgrade<'a> {
             .unwrap_or_else(|| format!("{minutes}m"))
     }
 
-    fn equivalent_command(&self, planned: &Revision) -> String {
+    fn equivalent_command(&self, planned: &Revision, kept: Option<&KeptDefaults>) -> String {
         const CHART: &str = "CHART_PLACEHOLDER";
         let (options, name) = (self.options, planned.chart());
         let reference =
@@ -366,6 +391,15 @@ impl<'a> HelmUpgrade<'a> {
             options.ca_file.as_deref(),
         ));
         helm.args(["--timeout", &self.timeout(planned)]);
+        let none = json!({});
+        for (path, [_, value]) in
+            history::differences(&none, kept.map_or(&none, |kept| &kept.values))
+        {
+            helm.args([
+                "--set-json",
+                &format!("{path}={}", value.unwrap_or(&Value::Null)),
+            ]);
+        }
         let mut line = secrets::command_line(helm, &options.values, &options.flags);
         let arguments = json!(options.post_renderer_args);
         let masked = Masker::default().value("", &arguments);

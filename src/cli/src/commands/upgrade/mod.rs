@@ -5,6 +5,7 @@
 mod chart;
 mod effects;
 mod helm_upgrade;
+mod kept_defaults;
 mod managed;
 mod manifests;
 mod plan;

@@ -9,6 +9,7 @@ use serde::Serialize;
 use serde_json::Value;
 use snafu::ResultExt;
 
+use super::kept_defaults::KeptDefaults;
 use super::manifests::PodChanges;
 use super::plan::JobPlan;
 use crate::arguments::{Format, UpgradeOptions};
@@ -35,6 +36,8 @@ pub(crate) struct UpgradePreview {
     pub pause: Option<&'static str>,
     /// `None` if the pre-upgrade Job was not planned.
     pub plan: Option<JobPlan>,
+    /// The values that this command adds, so that changed defaults leave the release as it is.
+    pub kept_defaults: Option<KeptDefaults>,
     /// The reasons that stop the upgrade.
     pub refusals: Vec<String>,
     /// Warnings, and the parts that could not be previewed.
@@ -65,6 +68,21 @@ pub(crate) struct ChangedValue {
 }
 
 impl UpgradePreview {
+    /// Records the values that keep the release as it is.
+    pub(crate) fn keep_defaults(&mut self, kept: Option<KeptDefaults>) {
+        if let Some(KeptDefaults { values, adoption }) = &kept {
+            self.notes.push(format!(
+                "The chart has new defaults. This upgrade keeps the release as it is, by adding {values}. Add them to your values file too, if you have one."
+            ));
+            self.notes.extend(
+                adoption
+                    .iter()
+                    .map(|step| format!("To adopt a default, set {step}")),
+            );
+        }
+        self.kept_defaults = kept;
+    }
+
     /// Adds what `midships change` reports for a built-in chart. `versions` are the old and the new version of that chart.
     pub(crate) fn assess(&mut self, chart: &str, versions: [&str; 2], [old, new]: [&Value; 2]) {
         let own = numbers(OWN_VERSION);

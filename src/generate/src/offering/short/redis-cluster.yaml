@@ -4,10 +4,9 @@ version: 1.0.0
 title: Redis Cluster
 description: Redis or Valkey, sharded over several masters.
 others: Locked
-hidden: [hook.image, imageRegistry, imagePullSecrets, outside.loadBalancers]
+hidden: [hook.image, imageRegistry, imagePullSecrets, outside.loadBalancers,
+  server.image.exactTag, spreadOverNodes, metrics.image.tag, outside.omitNodePorts]
 presets:
-  version: Redis 8.8
-  shards: {announceHostnames: true}
   connectionSecret: {enabled: true}
 exposed:
   - path: version

@@ -4,9 +4,9 @@ version: 1.0.0
 title: Redis with Sentinel
 description: Redis or Valkey with replicas and automatic failover.
 others: Locked
-hidden: [hook.image, imageRegistry, imagePullSecrets]
+hidden: [hook.image, imageRegistry, imagePullSecrets,
+  server.image.exactTag, spreadOverNodes, metrics.image.tag, haproxy.service.omitNodePorts]
 presets:
-  version: Redis 8.8
   connectionSecret: {enabled: true}
 exposed:
   - path: version

@@ -4,9 +4,9 @@ version: 1.0.0
 title: Redis
 description: A single Redis or Valkey server.
 others: Locked
-hidden: [hook.image, imageRegistry, imagePullSecrets]
+hidden: [hook.image, imageRegistry, imagePullSecrets,
+  server.image.exactTag, persistence.flush, metrics.image.tag, outside.omitNodePorts]
 presets:
-  version: Redis 8.8
   connectionSecret: {enabled: true}
 exposed:
   - path: version

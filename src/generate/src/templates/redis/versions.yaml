@@ -3,6 +3,7 @@
 << version.name >>:
   repository: << version.repository >>
   tag: "<< version.tag >>"
+  exactTag: "<< version.exactTag >>"
   hasUsers: << version.hasUsers >>
   hasFunctions: << version.hasFunctions >>
   hasBundledModules: << version.hasBundledModules >>

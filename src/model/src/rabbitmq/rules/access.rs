@@ -166,3 +166,23 @@ pub(super) const INTER_NODE_TLS_HAS_CERTIFICATES: Rule = Rule {
         refused(r#"{"tls":{"interNode":true}}"#, &["tls.interNode"]),
     ],
 };
+
+pub(super) const INGRESS_HAS_TLS: Rule = Rule {
+    id: "ingress-has-tls",
+    allowed: "a certificate, because requests to the management UI carry passwords",
+    hint: "set it, or set ingress.allowPlaintext to true if TLS is terminated elsewhere",
+    check: report("ingress.tlsSecretName", literal("no value")).when(&[
+        is_set("ingress.enabled"),
+        is_set("ingress.tlsSecretName").not(),
+        is_set("ingress.allowPlaintext").not(),
+    ]),
+    sections: &[""],
+    examples: &[
+        accepted(r#"{"ingress":{"enabled":true,"host":"a.example","tlsSecretName":"a"}}"#),
+        accepted(r#"{"ingress":{"enabled":true,"host":"a.example","allowPlaintext":true}}"#),
+        refused(
+            r#"{"ingress":{"enabled":true,"host":"a.example"}}"#,
+            &["ingress.tlsSecretName"],
+        ),
+    ],
+};

@@ -228,6 +228,7 @@ const EXTRA_MOUNT: &str = r#"{"server":{"pod":{"volumes":[{"name":"a","emptyDir"
 impl ChartValues for Values {
     const CHART: &'static str = CHART;
     const RULES: &'static [&'static [Rule]] = &[RULES, super::definition::RULES];
+    const ADVISORIES: &'static [Rule] = &[access::INGRESS_HAS_TLS];
     const SERVERS: Option<&'static ServerDefinition> = Some(&super::definition::SERVERS);
 
     fn helper(&self, name: &str) -> Option<u64> {

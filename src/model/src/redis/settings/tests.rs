@@ -69,5 +69,5 @@ fn what_a_version_or_a_mode_has_not_is_not_set() {
     values.persistence.mode = PersistenceMode::AppendOnly;
     let settings = values.online_settings();
     assert_eq!(settings["save"], "");
-    assert_eq!(settings["appendfsync"], "everysec");
+    assert_eq!(settings["appendfsync"], "always");
 }

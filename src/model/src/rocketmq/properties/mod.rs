@@ -29,6 +29,7 @@ pub fn of_section(section: &str) -> impl Iterator<Item = (&'static str, &'static
 }
 
 pub(super) const ADVISORIES: &[Rule] = &[
+    super::outside::EXTERNAL_ACCESS_IS_RESTRICTED,
     Rule {
         id: KEY_IS_KNOWN,
         allowed: "RocketMQ property names, which are case-sensitive",

@@ -1,6 +1,5 @@
 //! Rules for the properties of brokers and proxies that the chart manages.
 
-use crate::rules::common;
 use crate::rules::prelude::*;
 
 /// The broker properties that the chart manages, in addition to those that start with `storePath`.
@@ -150,22 +149,6 @@ pub(super) const PROXY_CONFIGURATION_IS_NOT_OWNED: Rule = Rule {
                 "proxy.configuration.grpcServerPort",
                 "proxy.configuration.namesrvAddr",
             ],
-        ),
-    ],
-};
-
-pub(super) const ACCESS_CONTROL_HAS_CREDENTIALS: Rule = Rule {
-    id: "access-control-has-credentials",
-    allowed: "a Secret with administrator credentials while accessControl.enforced is true",
-    hint: "set accessControl.secretName, or set accessControl.enforced to false",
-    check: common::ENFORCED_WITHOUT_SECRET,
-    sections: &["accessControl"],
-    examples: &[
-        accepted(r#"{"accessControl":{"secretName":"administrator","enforced":true}}"#),
-        accepted(r#"{"accessControl":{"secretName":"administrator"}}"#),
-        refused(
-            r#"{"accessControl":{"enforced":true}}"#,
-            &["accessControl.secretName"],
         ),
     ],
 };

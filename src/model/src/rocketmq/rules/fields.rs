@@ -6,3 +6,9 @@ pub(super) const HAS_BROKERS: Bool = is_set("brokers.enabled");
 pub(super) const HAS_CONTROLLERS: Bool = is_set("controllers.enabled");
 pub(super) const HAS_PROXY: Bool = is_set("proxy.enabled");
 pub(super) const REPLICAS: Int = int("brokers.replicasPerGroup");
+
+/// An empty `secretName` selects generated keys while ACL is enforced.
+pub(crate) const HAS_ACL: Bool = any(&[
+    is_set("accessControl.secretName"),
+    is_set("accessControl.enforced"),
+]);

@@ -54,13 +54,13 @@ pub(super) const DEADLINE_COVERS_ESTIMATE: Rule = common::deadline_covers_estima
         "brokers.drainMinutes"
     ],
     &[
-        accepted(r#"{"hook":{"deadlineSeconds":3360}}"#),
+        accepted(r#"{"hook":{"deadlineSeconds":3840}}"#),
         accepted(r#"{"hook":{"deadlineSeconds":600},"brokers":{"enabled":false}}"#),
         accepted(
             r#"{"brokers":{"groups":32,"replicasPerGroup":4,"clientRouteRefreshSeconds":600}}"#,
         ),
         refused(
-            r#"{"hook":{"deadlineSeconds":3359}}"#,
+            r#"{"hook":{"deadlineSeconds":3839}}"#,
             &["hook.deadlineSeconds"],
         ),
         refused(

@@ -133,30 +133,6 @@ pub(super) const CONTROLLERS_HAVE_SOMEBODY_TO_ELECT: Rule = Rule {
     ],
 };
 
-pub(super) const SYNCHRONOUS_REPLICATION_HAS_REPLICAS: Rule = Rule {
-    id: "synchronous-replication-has-replicas",
-    allowed: "Synchronous only with at least one replica per group",
-    hint: "set brokers.replicasPerGroup to at least 1, or brokers.replication to Asynchronous; otherwise no send succeeds",
-    check: report(
-        "brokers.replication",
-        literal("Synchronous without replicas"),
-    )
-    .when(&[
-        text("brokers.replication").is("Synchronous"),
-        REPLICAS.is_zero(),
-    ])
-    .because(&["brokers.replicasPerGroup"]),
-    sections: &[""],
-    examples: &[
-        accepted(r#"{"brokers":{"replication":"Synchronous"}}"#),
-        accepted(r#"{"brokers":{"replicasPerGroup":0}}"#),
-        refused(
-            r#"{"brokers":{"replication":"Synchronous","replicasPerGroup":0}}"#,
-            &["brokers.replication"],
-        ),
-    ],
-};
-
 pub(super) const SOURCE_GROUP_EXISTS: Rule = Rule {
     id: "source-group-exists",
     allowed: "less than brokers.groups",

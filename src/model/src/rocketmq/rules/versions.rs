@@ -1,5 +1,6 @@
 //! Rules for features that depend on the RocketMQ version.
 
+use super::fields::HAS_ACL;
 use super::fields::{HAS_BROKERS, HAS_CONTROLLERS, HAS_PROXY, REPLICAS};
 use crate::rocketmq::access_control::READS_ACCOUNTS;
 use crate::rules::prelude::*;
@@ -24,7 +25,6 @@ const FORGETFUL_REPLICAS: &str = "5.5.0";
 const TAG: Text = text("{section}.image.tag");
 const BROKER_TAG: Text = text("brokers.image.tag");
 const PROXY_TAG: Text = text("proxy.image.tag");
-const HAS_ACL: Bool = is_set("accessControl.secretName");
 
 pub(super) const PROXY_SERVES_BROKERS_OF_VERSION_5: Rule = Rule {
     id: "proxy-serves-brokers-of-version-5",
@@ -39,18 +39,22 @@ pub(super) const PROXY_SERVES_BROKERS_OF_VERSION_5: Rule = Rule {
     .because(&["proxy.enabled", "brokers.enabled"]),
     sections: &[""],
     examples: &[
-        accepted(r#"{"proxy":{"enabled":true,"image":{"tag":"5.1.1"}}}"#),
+        accepted(
+            r#"{"accessControl":{"enforced":false},"proxy":{"enabled":true,"image":{"tag":"5.1.1"}}}"#,
+        ),
         refused(
-            r#"{"proxy":{"enabled":true,"image":{"tag":"5.1.0"}}}"#,
+            r#"{"accessControl":{"enforced":false},"proxy":{"enabled":true,"image":{"tag":"5.1.0"}}}"#,
             &["proxy.image.tag"],
         ),
-        accepted(r#"{"proxy":{"image":{"tag":"4.9.7"}},"brokers":{"image":{"tag":"4.9.7"}}}"#),
+        accepted(
+            r#"{"accessControl":{"enforced":false},"proxy":{"image":{"tag":"4.9.7"}},"brokers":{"image":{"tag":"4.9.7"}}}"#,
+        ),
         refused(
-            r#"{"proxy":{"enabled":true},"brokers":{"image":{"tag":"4.9.7"}}}"#,
+            r#"{"accessControl":{"enforced":false},"proxy":{"enabled":true},"brokers":{"image":{"tag":"4.9.7"}}}"#,
             &["brokers.image.tag"],
         ),
         refused(
-            r#"{"proxy":{"enabled":true,"image":{"tag":"4.9.7"}},"brokers":{"enabled":false}}"#,
+            r#"{"accessControl":{"enforced":false},"proxy":{"enabled":true,"image":{"tag":"4.9.7"}},"brokers":{"enabled":false}}"#,
             &["proxy.enabled", "proxy.image.tag"],
         ),
     ],
@@ -69,9 +73,9 @@ pub(super) const METRICS_ARE_OF_VERSION_5_1: Rule = Rule {
         .because(&["metrics.enabled"]),
     sections: &[""],
     examples: &[
-        accepted(r#"{"brokers":{"image":{"tag":"4.9.7"}}}"#),
+        accepted(r#"{"accessControl":{"enforced":false},"brokers":{"image":{"tag":"4.9.7"}}}"#),
         refused(
-            r#"{"metrics":{"enabled":true},"brokers":{"image":{"tag":"5.0.0"}}}"#,
+            r#"{"accessControl":{"enforced":false},"metrics":{"enabled":true},"brokers":{"image":{"tag":"5.0.0"}}}"#,
             &["brokers.image.tag"],
         ),
     ],
@@ -86,10 +90,12 @@ pub(super) const CONTROLLERS_ARE_OF_VERSION_5_2: Rule = Rule {
         .because(&["controllers.enabled"]),
     sections: &["brokers", "controllers"],
     examples: &[
-        accepted(r#"{"controllers":{"enabled":true},"brokers":{"image":{"tag":"5.2.0"}}}"#),
-        accepted(r#"{"controllers":{"image":{"tag":"5.1.4"}}}"#),
+        accepted(
+            r#"{"accessControl":{"enforced":false},"controllers":{"enabled":true},"brokers":{"image":{"tag":"5.2.0"}}}"#,
+        ),
+        accepted(r#"{"accessControl":{"enforced":false},"controllers":{"image":{"tag":"5.1.4"}}}"#),
         refused(
-            r#"{"controllers":{"enabled":true,"image":{"tag":"5.1.4"}},"brokers":{"image":{"tag":"4.9.7"}}}"#,
+            r#"{"accessControl":{"enforced":false},"controllers":{"enabled":true,"image":{"tag":"5.1.4"}},"brokers":{"image":{"tag":"4.9.7"}}}"#,
             &["brokers.image.tag", "controllers.image.tag"],
         ),
     ],
@@ -119,20 +125,20 @@ pub(super) const ELECTED_BROKERS_KNOW_HOW_FAR_CONSUMERS_ARE: Rule = Rule {
 pub(super) const ACCESS_CONTROL_IS_OF_VERSION_4_OR_5_3_3: Rule = Rule {
     id: "access-control-is-of-version-4-or-5-3-3",
     allowed: "with ACL, brokers at version 4, or brokers and proxies at version 5.3.3 or newer",
-    hint: "raise the image tag to 5.3.3 or newer, or clear accessControl.secretName",
+    hint: "raise the image tag to 5.3.3 or newer, or set accessControl.enforced to false without a secretName",
     check: reject(TAG)
         .when(&[
             HAS_ACL,
             is_set("{section}.enabled"),
             TAG.starts_with(&OLD_ACCESS),
         ])
-        .because(&["accessControl.secretName"]),
+        .because(&["accessControl.enforced", "accessControl.secretName"]),
     sections: &["brokers", "proxy"],
     examples: &[
         accepted(
             r#"{"accessControl":{"secretName":"administrator"},"brokers":{"image":{"tag":"5.3.3"}}}"#,
         ),
-        accepted(r#"{"brokers":{"image":{"tag":"5.1.4"}}}"#),
+        accepted(r#"{"accessControl":{"enforced":false},"brokers":{"image":{"tag":"5.1.4"}}}"#),
         accepted(
             r#"{"accessControl":{"secretName":"administrator"},"brokers":{"image":{"tag":"4.9.7"},"replicasPerGroup":0}}"#,
         ),
@@ -150,7 +156,7 @@ pub(super) const ACCESS_CONTROL_IS_OF_VERSION_4_OR_5_3_3: Rule = Rule {
 pub(super) const ACCESS_CONTROL_OF_VERSION_4_HAS_NO_REPLICAS: Rule = Rule {
     id: "access-control-of-version-4-has-no-replicas",
     allowed: "0 with ACL on RocketMQ 4, whose replicas do not sign requests to their master",
-    hint: "set brokers.replicasPerGroup to 0, raise brokers.image.tag to 5.3.3 or newer, or clear accessControl.secretName",
+    hint: "set brokers.replicasPerGroup to 0, raise brokers.image.tag to 5.3.3 or newer, or set accessControl.enforced to false without a secretName",
     check: reject(REPLICAS)
         .when(&[
             HAS_ACL,
@@ -158,13 +164,19 @@ pub(super) const ACCESS_CONTROL_OF_VERSION_4_HAS_NO_REPLICAS: Rule = Rule {
             BROKER_TAG.starts_with(&[READS_ACCOUNTS]),
             REPLICAS.is_set(),
         ])
-        .because(&["accessControl.secretName", "brokers.image.tag"]),
+        .because(&[
+            "accessControl.enforced",
+            "accessControl.secretName",
+            "brokers.image.tag",
+        ]),
     sections: &[""],
     examples: &[
         accepted(
             r#"{"accessControl":{"secretName":"administrator"},"brokers":{"image":{"tag":"4.5.0"},"replicasPerGroup":0}}"#,
         ),
-        accepted(r#"{"brokers":{"image":{"tag":"4.9.7"},"replicasPerGroup":1}}"#),
+        accepted(
+            r#"{"accessControl":{"enforced":false},"brokers":{"image":{"tag":"4.9.7"},"replicasPerGroup":1}}"#,
+        ),
         refused(
             r#"{"accessControl":{"secretName":"administrator"},"brokers":{"image":{"tag":"4.9.7"},"replicasPerGroup":2}}"#,
             &["brokers.replicasPerGroup"],

@@ -1,11 +1,6 @@
 {{/* Names, sizes, ports and credentials that several templates share. */}}
 
 <% include "shared/names" %>
-{{- define "rabbitmq.serverImage" -}}
-{{- $image := .Values.server.image }}
-{{- include "rabbitmq.image" (dict "root" . "image" (dict "repository" (default "<< repository >>" $image.repository) "tag" (default .Values.version $image.tag))) }}
-{{- end }}
-
 {{- define "rabbitmq.serverSelector" -}}
 midships/cluster: {{ include "rabbitmq.fullName" . }}
 midships/component: server

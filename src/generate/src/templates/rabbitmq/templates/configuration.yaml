@@ -35,6 +35,10 @@ cluster_partition_handling: pause_minority
 deprecated_features.permit.<< feature >>: true
 <% endfor %>
 {{- end }}
+{{- if semverCompare ">=4.4" .Values.version }}
+# The hook lists the declared objects in a global parameter, which can exceed the default of 128 KiB.
+runtime_parameters.global.max_value_size: 16MB
+{{- end }}
 {{- with trimSuffix "/" .Values.management.pathPrefix }}
 management.path_prefix: {{ quote . }}
 {{- end }}
@@ -123,3 +127,8 @@ data:
   replicas: {{ .Values.replicas | quote }}
   username: {{ .Values.authentication.username | quote }}
   version: {{ .Values.version | quote }}
+  {{- $queueType := get .Values.tuning.configuration "default_queue_type" }}
+  {{- range .Values.topology.vhosts }}
+  {{- if eq .name "/" }}{{ $queueType = default "quorum" .defaultQueueType }}{{ end }}
+  {{- end }}
+  queue-type: {{ quote $queueType }}

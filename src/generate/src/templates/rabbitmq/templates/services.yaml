@@ -1,5 +1,5 @@
 {{/* The client Service, the headless Service that names the nodes, and the optional external Service. */}}
-<% from "shared/macros" import balanced_by, metadata %>
+<% from "shared/macros" import balanced_by, source_ranges, metadata %>
 <# Ends inside the loop over the ports. #>
 <% macro each_port(ports) %>
   selector:
@@ -42,10 +42,7 @@ spec:
   {{- $nodePorts = dict "amqp" .Values.outside.nodePort "amqps" .Values.outside.tlsNodePort }}
   {{- else }}
 << balanced_by("outside") >>
-  {{- with .Values.outside.sourceRanges }}
-  loadBalancerSourceRanges:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+<< source_ranges("outside") >>
   {{- end }}
 << each_port('include "rabbitmq.messagingPorts" . | fromYaml') >>
       {{- with get $nodePorts $portName }}

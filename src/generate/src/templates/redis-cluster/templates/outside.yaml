@@ -1,5 +1,5 @@
 {{/* A Service for each server. It gives the server a stable name, a load balancer or node ports. The cluster bus uses node ports too. */}}
-<% from "shared/macros" import balanced_by, metadata %>
+<% from "shared/macros" import balanced_by, source_ranges, metadata %>
 <% set of_shard = ["midships/shard: {{ $shard | quote }}"] %>
 <# A port of such a Service: its name, that of the server, and the field of the first server's port of nodes. #>
 <% macro port_of_server(name, target, field) %>
@@ -33,10 +33,7 @@ spec:
   type: {{ ternary "LoadBalancer" (ternary "NodePort" "ClusterIP" $.Values.outside.nodePorts) $.Values.outside.loadBalancers }}
   {{- if $.Values.outside.loadBalancers }}
 << balanced_by("outside") >>
-  {{- with $.Values.outside.sourceRanges }}
-  loadBalancerSourceRanges:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+<< source_ranges("outside") >>
   {{- end }}
   # Also before it is ready, and while it stops: it looks for the others then, and sends clients on.
   publishNotReadyAddresses: true

@@ -1,5 +1,5 @@
 {{/* A Service for each server and each Sentinel, for clients outside that ask Sentinels: with the one port that Sentinels tell of it. */}}
-<% from "shared/macros" import balanced_by, metadata %>
+<% from "shared/macros" import balanced_by, source_ranges, metadata %>
 <% macro services(component, count, plain, secured, above) %>
 {{- range $number := until (<< count >>) }}
 {{- $pod := printf "%s-<< component >>-%d" $name $number }}
@@ -16,10 +16,7 @@ spec:
   type: {{ $.Values.outside.type }}
   {{- if $isBalanced }}
 << balanced_by("outside") >>
-  {{- with $.Values.outside.sourceRanges }}
-  loadBalancerSourceRanges:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+<< source_ranges("outside") >>
   {{- end }}
   # Sentinels say who serves, and a master does until it has handed over.
   publishNotReadyAddresses: true

@@ -15,13 +15,6 @@
 << standby.definitions() >>
 <% endif %>
 
-{{/* The image of the server: the official one unless something is set. */}}
-{{- define "<< chart >>.serverImage" -}}
-{{- $implied := include "<< chart >>.implied" . | fromYaml }}
-{{- $image := .Values.server.image }}
-{{- include "<< chart >>.image" (dict "root" . "image" (dict "repository" (default $implied.repository $image.repository) "tag" (default $implied.tag $image.tag))) }}
-{{- end }}
-
 {{/* Memory for data in MB. */}}
 {{- define "<< chart >>.dataMegabytes" -}}
 {{- $percent := default (ternary << memoryPercent >> << memoryPercentOfWriters >> (eq .Values.persistence.mode "None")) (int .Values.memory.percent) }}

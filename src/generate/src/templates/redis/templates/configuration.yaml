@@ -131,6 +131,7 @@ kind: ConfigMap
 << metadata(full_name ~ "-scripts") >>
 data:
   namespace: {{ .Release.Namespace | quote }}
+  {{- include "<< chart >>.pinFiles" . | nindent 2 }}
 <# Indented by hand: of an empty line, nindent would make one of spaces. #>
 <% for script in scripts %>
   << script >>: |

@@ -1,5 +1,5 @@
 {{/* HAProxy: its configuration, a Service, a PodDisruptionBudget and a Deployment. */}}
-<% from "shared/macros" import affinity, balanced_by, container_security, metadata, pod_start %>
+<% from "shared/macros" import affinity, balanced_by, source_ranges, container_security, metadata, pod_start %>
 <% from "shared/pods" import disruption_budget, init_containers, probe_timing, sidecars %>
 <% from "macros" import passwords %>
 <# A way through: those who come in at a port are passed on to the servers whose answer has a text in it. #>
@@ -125,10 +125,7 @@ spec:
   type: {{ .Values.haproxy.service.type }}
   {{- if eq .Values.haproxy.service.type "LoadBalancer" }}
 << balanced_by("haproxy.service") >>
-  {{- with .Values.haproxy.service.sourceRanges }}
-  loadBalancerSourceRanges:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+<< source_ranges("haproxy.service") >>
   {{- end }}
   selector:
     midships/cluster: {{ $full }}

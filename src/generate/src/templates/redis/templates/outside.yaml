@@ -1,5 +1,5 @@
 {{/* What clients outside the cluster reach: a Service of its own, so that those inside go on with theirs. */}}
-<% from "shared/macros" import balanced_by, metadata %>
+<% from "shared/macros" import balanced_by, source_ranges, metadata %>
 {{- if ne .Values.outside.type "ClusterIP" }}
 {{- $isNodePort := eq .Values.outside.type "NodePort" }}
 apiVersion: v1
@@ -9,10 +9,7 @@ spec:
   type: {{ .Values.outside.type }}
   {{- if not $isNodePort }}
 << balanced_by("outside") >>
-  {{- with .Values.outside.sourceRanges }}
-  loadBalancerSourceRanges:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+<< source_ranges("outside") >>
   {{- end }}
   selector:
     midships/cluster: {{ include "redis.fullName" . }}

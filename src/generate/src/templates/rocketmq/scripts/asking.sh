@@ -54,3 +54,8 @@ hook_tables() {
 permit() {
   ask "$own" 25 "brokerPermission=$1" | grep -a -q '"code":0'
 }
+
+# Whether this pod has a socket of its own port in a state: 0A listens, 01 is connected.
+has_socket() {
+  cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | grep -q "^ *[0-9]*: [0-9A-F]*:$(printf '%04X' "$1") [0-9A-F:]* $2 "
+}

@@ -14,6 +14,8 @@ sh /scripts/programs.sh broker || exit 1
 . /scripts/absence.sh
 . /scripts/tables.sh
 . /scripts/outdated.sh
+. /scripts/pins.sh
+. /scripts/pause.sh
 # As process 1, the shell would ignore the signal while it waits.
 trap 'exit 143' TERM
 require_data_node brokers
@@ -21,6 +23,8 @@ check_volume /data
 record_usage /data /var/rocketmq/volume-usage
 # Before any step changes a file's time.
 note_last_run
+has_data() { [ -n "$(ls -A /data/store 2>/dev/null)" ]; }
+await_pins
 mark_partial_tables
 pause_retention
 stop_waiting
@@ -94,6 +98,7 @@ configuration=/var/rocketmq/broker.conf
   esac
   cat /config/brokers/broker.conf
   echo
+  echo midshipsPins=checked
   mode_settings
   file_size_settings
   last_message_setting
@@ -120,6 +125,7 @@ configuration=/var/rocketmq/broker.conf
     echo "$broker_version" ><< versionFile >>
     : ><< closedMark >>
     echo 'brokerPermission=4'
+    if [ -n "${MIDSHIPS_TLS:-}" ] || command -v bash >/dev/null; then echo "$pause_setting=$may_pause"; fi
   else
     rm -f << closedMark >>
   fi
@@ -165,4 +171,5 @@ else
   rm -rf "$copies"
 fi
 [ -z "${MIDSHIPS_GROUP_HOSTS:-}" ] || hook_tables watch &
+[ -z "${MIDSHIPS_STARTS_CLOSED:-}" ] || end_pauses "$configuration" &
 become org.apache.rocketmq.broker.BrokerStartup -c "$configuration"

@@ -1,4 +1,4 @@
-# Before a master stops: has producers move to other groups, and waits until they have seen it.
+# Before a master or its only synchronous replica stops: has producers move to other groups, and waits until they have seen it.
 set -u
 . /scripts/asking.sh
 # What goes wrong with a question is told in the container's log too.
@@ -7,6 +7,7 @@ exec 2>/proc/1/fd/1
 . /scripts/continuity.sh
 . /scripts/store.sh
 . /scripts/tables.sh
+. /scripts/pause.sh
 trap 'record_stop; keep_tables' EXIT
 
 # To the container's log.
@@ -50,7 +51,16 @@ if [ -n "${MIDSHIPS_GROUP_HOSTS:-}" ]; then
   trap 'hook_tables hand-over $replicas >&2; keep_tables' EXIT
 fi
 
-case "$(permission "$own")" in
+master="$own" master_host="$MIDSHIPS_HOST${MIDSHIPS_PORT:+:$MIDSHIPS_PORT}"
+if [ "${MIDSHIPS_BROKER_ID:-0}" != 0 ]; then
+  trap - EXIT
+  master="$(grep "^${group_hosts}master" /config/brokers/masters)" master_host="$master"
+  [ "$(grep -c "^${group_hosts}replica-" /config/brokers/replicas)" = 1 ] &&
+    grep -q -F "$MIDSHIPS_HOST" /config/brokers/replicas &&
+    ask "$master" 26 '' | grep -a -q "^$pause_setting=$may_pause" || exit 0
+fi
+
+case "$(permission "$master")" in
   4)
     say 'already drained'
     exit 0
@@ -64,7 +74,7 @@ esac
 if [ -n "${MIDSHIPS_GROUP_HOSTS:-}" ]; then
   others="$(grep -v "^$MIDSHIPS_GROUP_HOSTS" /config/brokers/masters)"
 else
-  others="$(grep -v -x -F "$MIDSHIPS_HOST${MIDSHIPS_PORT:+:$MIDSHIPS_PORT}" /config/brokers/masters)"
+  others="$(grep -v -x -F "$master_host" /config/brokers/masters)"
 fi
 if [ -z "$others" ]; then
   say 'skipped: there is no other broker group'
@@ -81,8 +91,12 @@ until another_takes; do
   sleep 1
 done
 
-if permit 4; then
-  say "broker is read-only; waiting $MIDSHIPS_DRAIN_SECONDS s for producers to switch to other groups"
+close_master() {
+  if [ "$master" = "$own" ]; then permit 4; else pause_master "$master"; fi
+}
+
+if close_master; then
+  say "the master is read-only; waiting $MIDSHIPS_DRAIN_SECONDS s for producers to switch to other groups"
   sleep "$MIDSHIPS_DRAIN_SECONDS"
   say 'drained'
 else

@@ -6,11 +6,6 @@ set -u
 . /scripts/asking.sh
 . /scripts/registration.sh
 
-# Whether this pod has a socket of its own port in a state: 0A listens, 01 is connected.
-has_socket() {
-  cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | grep -q "^ *[0-9]*: [0-9A-F]*:$(printf '%04X' "$1") [0-9A-F:]* $2 "
-}
-
 port="${own#*:}"
 if ! has_socket "$port" 0A; then
   echo "the broker is not listening on port $port yet"

@@ -117,7 +117,7 @@
 {{- $count := int .Values.nameServers.count }}
 {{- if eq .Values.nameServers.source "Release" }}
 {{- $other := .Values.nameServers.release }}
-{{- $service = printf "%s-name-server" (ternary (base $other.name) (printf "%s-<< chart >>" $other.name) (regexMatch "/|<< chart >>" $other.name)) }}
+{{- $service = printf "%s-name-server" (include "rocketmq.fullNameOf" $other.name) }}
 {{- $namespace = default .Release.Namespace $other.namespace }}
 {{- $count = int $other.count }}
 {{- end }}
@@ -135,4 +135,30 @@
 {{- range .Values.nameServers.extraAddresses }};{{ . }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+<% include "shared/rocketmq-release" %>
+
+{{/* Fills in the names of the generated Secrets that the values select, and lists them in .midships.generatedKeys. */}}
+{{- define "rocketmq.selectKeys" -}}
+{{- $acl := .Values.accessControl }}
+{{- $connection := .Values.connectionSecret }}
+{{- $administrator := print (include "rocketmq.fullName" .) "-<< generatedKeys.administrator >>" }}
+{{- $application := print (include "rocketmq.fullName" .) "-<< generatedKeys.application >>" }}
+{{- $_ := set .midships "sharesKeys" (and $acl.enforced (not $acl.secretName)) }}
+{{- if $acl.enforced }}
+{{- $_ := set $acl "secretName" ($acl.secretName | default $administrator) }}
+{{- end }}
+{{- $storesUsers := and $acl.secretName .Values.brokers.enabled (not (hasPrefix "<< accounts.readBy >>" (toString .Values.brokers.image.tag))) }}
+{{- $hasUser := and $storesUsers $connection.enabled $connection.generateUser (eq ($connection.accountSecretName | default $application) $application) }}
+{{- if $hasUser }}
+{{- $_ := set $connection "accountSecretName" $application }}
+{{- end }}
+{{- $_ := set .midships "generatedKeys" (compact (list (ternary $administrator "" (eq $acl.secretName $administrator)) (ternary $application "" (not (not $hasUser))))) }}
+{{- end }}
+
+{{/* The `namespaceSelector` of the release's namespace and of networkPolicy.namespaces. */}}
+{{- define "rocketmq.admittedNamespaces" -}}
+{{- $names := prepend .Values.networkPolicy.namespaces .Release.Namespace | uniq }}
+{{- if has "*" $names }}{}{{ else }}{matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: {{ toJson $names }}}]}{{ end }}
 {{- end }}

@@ -16,13 +16,17 @@
 {{- $role := include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}
 {{- $label := include "rocketmq.brokerLabel" (dict "root" $ "number" $number) }}
 {{- $port := include "rocketmq.brokerPort" (dict "root" $ "group" $group "number" $number) | int }}
-{{- $startsClosed := and (eq $number 0) (eq $.Values.brokers.replication "Synchronous") (not $.Values.controllers.enabled) }}
+{{- $startsClosed := and (eq $number 0) (eq $.Values.brokers.replication "Synchronous") (gt (int $.Values.brokers.replicasPerGroup) 0) (not $.Values.controllers.enabled) }}
     metadata:
       labels:
         {{- include "rocketmq.podLabels" $ | nindent 8 }}
         midships/component: broker
+        midships/checks-defaults: "true"
         midships/group: {{ $group | quote }}
         {{ $label }}
+        {{- if and $.Values.spreadOverNodes (not $.Values.controllers.enabled) }}
+        midships/spread: {{ ternary "master" (print $group) (eq $number 0) | quote }}
+        {{- end }}
 << metered() >>
         {{- with $.Values.brokers.pod.labels }}
         {{- toYaml . | nindent 8 }}
@@ -42,6 +46,21 @@
         {{- toYaml $.Values.brokers.pod.affinity | nindent 8 }}
       {{- else if ne $strict "None" }}
       affinity:
+        {{- if and $.Values.spreadOverNodes (eq $strict "Soft") (not $.Values.controllers.enabled) }}
+        # A master shares its node with another group's replica. In any order of scheduling, that leaves a node for each other master.
+        podAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    midships/cluster: {{ include "rocketmq.fullName" $ }}
+                    midships/component: broker
+                  matchExpressions:
+                    - {key: midships/group, operator: NotIn, values: [{{ quote $group }}]}
+                    - {key: midships/spread, operator: {{ ternary "NotIn" "In" (eq $number 0) }}, values: [master]}
+        {{- end }}
         podAntiAffinity:
           {{- if eq $strict "Hard" }}
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -59,12 +78,10 @@
           image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.brokers.image) | quote }}
           imagePullPolicy: {{ $.Values.brokers.image.pullPolicy }}
           command: ["sh", "/scripts/broker.sh"]
-          {{- if or (eq $number 0) $.Values.controllers.enabled }}
           lifecycle:
             preStop:
               exec:
                 command: ["sh", "/scripts/drain.sh"]
-          {{- end }}
           env:
             - name: MIDSHIPS_HEAP_MEGABYTES
               value: {{ include "rocketmq.heap.brokers" $ | quote }}
@@ -166,8 +183,9 @@ spec:
       targetPort: fast
 << disruption_budget("{{ $service }}", "broker", "$.Values.brokers.replicasPerGroup") >>
 {{- $digest := include "rocketmq.brokerTemplateDigest" . }}
-{{- range $group := until (int .Values.brokers.groups) }}
+<# Masters first, so that the scheduler places them while every node is still free. #>
 {{- range $number := until (add (int $.Values.brokers.replicasPerGroup) 1 | int) }}
+{{- range $group := until (int $.Values.brokers.groups) }}
 {{- $role := include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}
 {{- $label := include "rocketmq.brokerLabel" (dict "root" $ "number" $number) }}
 {{- $port := include "rocketmq.brokerPort" (dict "root" $ "group" $group "number" $number) | int }}

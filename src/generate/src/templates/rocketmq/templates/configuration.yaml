@@ -6,7 +6,10 @@
 {{- $left := ternary list ("<< onlineConfiguration >>" | splitList " ") .online }}
 <# Else a broker whose disk is almost full deletes messages that nobody has read yet. #>
 {{- $defaults := dict "autoCreateTopicEnable" "false" "cleanFileForciblyEnable" "false" "slaveReadEnable" "true" }}
-{{- if and (eq .Values.brokers.replication "Synchronous") (not .Values.controllers.enabled) }}
+{{- $isSynchronous := and (eq .Values.brokers.replication "Synchronous") (gt (int .Values.brokers.replicasPerGroup) 0) }}
+{{- if and $isSynchronous .Values.controllers.enabled .Values.controllers.requireReplica (gt (int .Values.brokers.replicasPerGroup) 1) }}
+{{- $_ := set $defaults "minInSyncReplicas" "2" }}
+{{- else if and $isSynchronous (not .Values.controllers.enabled) }}
 <# Since 5.0 a master acknowledges without its replicas unless told how many copies there must be, its own among them. #>
 {{- $_ := set $defaults "inSyncReplicas" "2" }}
 {{- end }}
@@ -46,7 +49,7 @@ brokerRole=SLAVE
 <# Who is elected is in sync: it has all that was acknowledged when all who are in sync had it before. #>
 allAckInSyncStateSet={{ eq .Values.brokers.replication "Synchronous" }}
 {{- else }}
-brokerRole={{ ternary "SYNC_MASTER" "ASYNC_MASTER" (eq .Values.brokers.replication "Synchronous") }}
+brokerRole={{ ternary "SYNC_MASTER" "ASYNC_MASTER" $isSynchronous }}
 {{- end }}
 flushDiskType={{ ternary "SYNC_FLUSH" "ASYNC_FLUSH" (eq .Values.brokers.flush "Synchronous") }}
 listenPort=<< brokerPort >>
@@ -69,8 +72,9 @@ kind: ConfigMap
 << metadata('{{ include "rocketmq.fullName" $ }}-scripts') >>
 data:
   namespace: {{ .Release.Namespace | quote }}
+  {{- include "rocketmq.pinFiles" . | nindent 2 }}
 <# Indented by hand: of an empty line, nindent would make one of spaces. #>
-<% for script in ["absence.sh", "asking.sh", "broker.sh", "cli.sh", "continuity.sh", "controller.sh", "credentials.sh", "damage.sh", "drain.sh", "empty-master.sh", "epoch.sh", "java.sh", "memory.sh", "mode.sh", "name-server.sh", "namespace.sh", "opening.sh", "orders.sh", "outdated.sh", "programs.sh", "proxy.sh", "registration.sh", "remoting.bash", "remoting.sh", "salvage.sh", "start-without.sh", "store.sh", "tables.sh", "volume.sh"] %>
+<% for script in ["absence.sh", "asking.sh", "broker.sh", "cli.sh", "continuity.sh", "controller.sh", "credentials.sh", "damage.sh", "drain.sh", "empty-master.sh", "epoch.sh", "java.sh", "memory.sh", "mode.sh", "name-server.sh", "namespace.sh", "opening.sh", "pause.sh", "pins.sh", "orders.sh", "outdated.sh", "programs.sh", "proxy.sh", "registration.sh", "remoting.bash", "remoting.sh", "salvage.sh", "start-without.sh", "store.sh", "tables.sh", "volume.sh"] %>
   << script >>: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/<< script >>" | trimSuffix "\n") "    ${1}" }}
 <% endfor %>

@@ -9,6 +9,7 @@
       labels:
         {{- include "rocketmq.podLabels" . | nindent 8 }}
         midships/component: name-server
+        midships/checks-defaults: "true"
         {{- with .Values.nameServers.pod.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -2,6 +2,13 @@
      to the pods of the hook program. */}}
 <% from "shared/macros" import mesh_probes, clients, metadata %>
 <# Brokers with ports of nodes listen at a port each, which only the name of the port finds. #>
+<% macro client_ports() %>
+        - port: << nameServerPort >>
+        - port: {{ ternary "broker" << brokerPort >> $.Values.outside.nodePorts }}
+        - port: {{ ternary "fast" << fastPort >> $.Values.outside.nodePorts }}
+        - port: << proxyGrpcPort >>
+        - port: << proxyRemotingPort >>
+<%- endmacro %>
 {{- if .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -46,7 +53,7 @@ spec:
         - port: {{ ternary "replication" << replicationPort >> $.Values.outside.nodePorts }}
     # Brokers, proxies, consoles and hook Jobs of other releases, which may share the name servers, whatever the clients are.
     - from:
-        - namespaceSelector: {}
+        - namespaceSelector: {{ include "rocketmq.admittedNamespaces" . }}
           podSelector:
             matchExpressions:
               - key: midships/component
@@ -61,7 +68,7 @@ spec:
     # Hook Jobs of other releases, which may move topics between the brokers of two, and proxies and consoles, which reach all
     # brokers that the name servers list.
     - from:
-        - namespaceSelector: {}
+        - namespaceSelector: {{ include "rocketmq.admittedNamespaces" . }}
           podSelector:
             matchExpressions:
               - key: midships/component
@@ -74,12 +81,34 @@ spec:
         - port: {{ ternary "broker" << brokerPort >> $.Values.outside.nodePorts }}
 << clients() >>
       ports:
-        - port: << nameServerPort >>
-        - port: {{ ternary "broker" << brokerPort >> $.Values.outside.nodePorts }}
-        - port: {{ ternary "fast" << fastPort >> $.Values.outside.nodePorts }}
-        - port: << proxyGrpcPort >>
-        - port: << proxyRemotingPort >>
+<< client_ports() >>
 ---
+{{- if and (hasKey .midships.defaulted "networkPolicy.namespaces") (not .midships.isLive) }}
+# A policy applies at once, even if hooks are skipped. The pods of a chart that admitted all namespaces keep doing so.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+<< metadata('{{ include "rocketmq.fullName" $ }}-former-default') >>
+spec:
+  podSelector:
+    matchLabels:
+      midships/cluster: {{ include "rocketmq.fullName" . }}
+    matchExpressions:
+      - {key: midships/component, operator: In, values: [name-server, broker, proxy]}
+      - {key: midships/checks-defaults, operator: DoesNotExist}
+  policyTypes:
+    - Ingress
+  ingress:
+    - from:
+        - namespaceSelector: {}
+          {{- if .Values.networkPolicy.clients }}
+          podSelector:
+            matchExpressions:
+              - {key: midships/component, operator: In, values: [broker, console, hook, proxy]}
+          {{- end }}
+      ports:
+<< client_ports() >>
+---
+{{- end }}
 {{- if and .Values.proxy.enabled (ne .Values.proxy.service.type "ClusterIP") }}
 # Who comes from outside has the address of a node here, or one that nobody knows before.
 apiVersion: networking.k8s.io/v1

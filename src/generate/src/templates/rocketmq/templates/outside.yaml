@@ -1,15 +1,12 @@
 {{/* What clients outside the cluster reach: a Service of the name servers and one of each broker, with the ports that are for
      clients. Clients know both by the names that they have inside. */}}
-<% from "shared/macros" import balanced_by, metadata %>
+<% from "shared/macros" import balanced_by, source_ranges, metadata %>
 <# What such a Service is, after its metadata; where the dollar is the root. #>
 <% macro reached() %>
   type: {{ ternary "LoadBalancer" "NodePort" $.Values.outside.loadBalancers }}
   {{- if $.Values.outside.loadBalancers }}
 << balanced_by("outside") >>
-  {{- with $.Values.outside.sourceRanges }}
-  loadBalancerSourceRanges:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+<< source_ranges("outside") >>
   {{- end }}
 <%- endmacro %>
 {{/* The annotations of such a Service: takes a dict of the root and the host that clients are given. */}}

@@ -94,6 +94,9 @@ spec:
       labels:
         {{- include "rocketmq.podLabels" . | nindent 8 }}
         midships/component: proxy
+        {{- if not (has "*" .Values.networkPolicy.namespaces) }}
+        midships/checks-defaults: "true"
+        {{- end }}
 << metered() >>
         {{- with .Values.proxy.pod.labels }}
         {{- toYaml . | nindent 8 }}

@@ -1,4 +1,5 @@
 {{/* The names without a version, for the templates of a parent chart. */}}
+{{- define "rabbitmq.advisories" }}{{ include "rabbitmq@0.8.0.advisories" . }}{{ end }}
 {{- define "rabbitmq.affinity" }}{{ include "rabbitmq@0.8.0.affinity" . }}{{ end }}
 {{- define "rabbitmq.afterJob" }}{{ include "rabbitmq@0.8.0.afterJob" . }}{{ end }}
 {{- define "rabbitmq.alertParameters" }}{{ include "rabbitmq@0.8.0.alertParameters" . }}{{ end }}
@@ -7,6 +8,7 @@
 {{- define "rabbitmq.allowScaleDown" }}{{ include "rabbitmq@0.8.0.allowScaleDown" . }}{{ end }}
 {{- define "rabbitmq.allowedClients" }}{{ include "rabbitmq@0.8.0.allowedClients" . }}{{ end }}
 {{- define "rabbitmq.apiServerRule" }}{{ include "rabbitmq@0.8.0.apiServerRule" . }}{{ end }}
+{{- define "rabbitmq.appliedValue" }}{{ include "rabbitmq@0.8.0.appliedValue" . }}{{ end }}
 {{- define "rabbitmq.applyGlobal" }}{{ include "rabbitmq@0.8.0.applyGlobal" . }}{{ end }}
 {{- define "rabbitmq.beforeJob" }}{{ include "rabbitmq@0.8.0.beforeJob" . }}{{ end }}
 {{- define "rabbitmq.bindOwnRole" }}{{ include "rabbitmq@0.8.0.bindOwnRole" . }}{{ end }}
@@ -22,6 +24,7 @@
 {{- define "rabbitmq.disruptionBudget" }}{{ include "rabbitmq@0.8.0.disruptionBudget" . }}{{ end }}
 {{- define "rabbitmq.egressRules" }}{{ include "rabbitmq@0.8.0.egressRules" . }}{{ end }}
 {{- define "rabbitmq.estimateSeconds" }}{{ include "rabbitmq@0.8.0.estimateSeconds" . }}{{ end }}
+{{- define "rabbitmq.exactTag" }}{{ include "rabbitmq@0.8.0.exactTag" . }}{{ end }}
 {{- define "rabbitmq.exporterPolicy" }}{{ include "rabbitmq@0.8.0.exporterPolicy" . }}{{ end }}
 {{- define "rabbitmq.fullName" }}{{ include "rabbitmq@0.8.0.fullName" . }}{{ end }}
 {{- define "rabbitmq.generatedSecrets" }}{{ include "rabbitmq@0.8.0.generatedSecrets" . }}{{ end }}
@@ -45,10 +48,12 @@
 {{- define "rabbitmq.messagingPorts" }}{{ include "rabbitmq@0.8.0.messagingPorts" . }}{{ end }}
 {{- define "rabbitmq.metadata" }}{{ include "rabbitmq@0.8.0.metadata" . }}{{ end }}
 {{- define "rabbitmq.metricsService" }}{{ include "rabbitmq@0.8.0.metricsService" . }}{{ end }}
+{{- define "rabbitmq.newViolations" }}{{ include "rabbitmq@0.8.0.newViolations" . }}{{ end }}
 {{- define "rabbitmq.nodeDomain" }}{{ include "rabbitmq@0.8.0.nodeDomain" . }}{{ end }}
 {{- define "rabbitmq.normalize" }}{{ include "rabbitmq@0.8.0.normalize" . }}{{ end }}
 {{- define "rabbitmq.override" }}{{ include "rabbitmq@0.8.0.override" . }}{{ end }}
 {{- define "rabbitmq.passwordJobRules" }}{{ include "rabbitmq@0.8.0.passwordJobRules" . }}{{ end }}
+{{- define "rabbitmq.pinFiles" }}{{ include "rabbitmq@0.8.0.pinFiles" . }}{{ end }}
 {{- define "rabbitmq.plainJob" }}{{ include "rabbitmq@0.8.0.plainJob" . }}{{ end }}
 {{- define "rabbitmq.planFirstInstall" }}{{ include "rabbitmq@0.8.0.planFirstInstall" . }}{{ end }}
 {{- define "rabbitmq.podAccountAndNodes" }}{{ include "rabbitmq@0.8.0.podAccountAndNodes" . }}{{ end }}
@@ -60,6 +65,7 @@
 {{- define "rabbitmq.quantity" }}{{ include "rabbitmq@0.8.0.quantity" . }}{{ end }}
 {{- define "rabbitmq.raiseVolumeSizes" }}{{ include "rabbitmq@0.8.0.raiseVolumeSizes" . }}{{ end }}
 {{- define "rabbitmq.refuse" }}{{ include "rabbitmq@0.8.0.refuse" . }}{{ end }}
+{{- define "rabbitmq.refuseNewDefaults" }}{{ include "rabbitmq@0.8.0.refuseNewDefaults" . }}{{ end }}
 {{- define "rabbitmq.refuseRename" }}{{ include "rabbitmq@0.8.0.refuseRename" . }}{{ end }}
 {{- define "rabbitmq.registerName" }}{{ include "rabbitmq@0.8.0.registerName" . }}{{ end }}
 {{- define "rabbitmq.releaseLabels" }}{{ include "rabbitmq@0.8.0.releaseLabels" . }}{{ end }}

@@ -10,6 +10,7 @@
 {{- define "redis-cluster.announcedName" }}{{ include "redis-cluster@0.8.0.announcedName" . }}{{ end }}
 {{- define "redis-cluster.announcesServices" }}{{ include "redis-cluster@0.8.0.announcesServices" . }}{{ end }}
 {{- define "redis-cluster.apiServerRule" }}{{ include "redis-cluster@0.8.0.apiServerRule" . }}{{ end }}
+{{- define "redis-cluster.appliedValue" }}{{ include "redis-cluster@0.8.0.appliedValue" . }}{{ end }}
 {{- define "redis-cluster.applyGlobal" }}{{ include "redis-cluster@0.8.0.applyGlobal" . }}{{ end }}
 {{- define "redis-cluster.beforeJob" }}{{ include "redis-cluster@0.8.0.beforeJob" . }}{{ end }}
 {{- define "redis-cluster.beforeJobWithPreflight" }}{{ include "redis-cluster@0.8.0.beforeJobWithPreflight" . }}{{ end }}
@@ -27,6 +28,7 @@
 {{- define "redis-cluster.disruptionBudget" }}{{ include "redis-cluster@0.8.0.disruptionBudget" . }}{{ end }}
 {{- define "redis-cluster.egressRules" }}{{ include "redis-cluster@0.8.0.egressRules" . }}{{ end }}
 {{- define "redis-cluster.estimateSeconds" }}{{ include "redis-cluster@0.8.0.estimateSeconds" . }}{{ end }}
+{{- define "redis-cluster.exactTag" }}{{ include "redis-cluster@0.8.0.exactTag" . }}{{ end }}
 {{- define "redis-cluster.exporterContainer" }}{{ include "redis-cluster@0.8.0.exporterContainer" . }}{{ end }}
 {{- define "redis-cluster.exporterPasswordContainer" }}{{ include "redis-cluster@0.8.0.exporterPasswordContainer" . }}{{ end }}
 {{- define "redis-cluster.exporterPolicy" }}{{ include "redis-cluster@0.8.0.exporterPolicy" . }}{{ end }}
@@ -63,6 +65,7 @@
 {{- define "redis-cluster.passwordKey" }}{{ include "redis-cluster@0.8.0.passwordKey" . }}{{ end }}
 {{- define "redis-cluster.passwordSecret" }}{{ include "redis-cluster@0.8.0.passwordSecret" . }}{{ end }}
 {{- define "redis-cluster.passwordVolume" }}{{ include "redis-cluster@0.8.0.passwordVolume" . }}{{ end }}
+{{- define "redis-cluster.pinFiles" }}{{ include "redis-cluster@0.8.0.pinFiles" . }}{{ end }}
 {{- define "redis-cluster.plainJob" }}{{ include "redis-cluster@0.8.0.plainJob" . }}{{ end }}
 {{- define "redis-cluster.planFirstInstall" }}{{ include "redis-cluster@0.8.0.planFirstInstall" . }}{{ end }}
 {{- define "redis-cluster.podAccountAndNodes" }}{{ include "redis-cluster@0.8.0.podAccountAndNodes" . }}{{ end }}
@@ -75,6 +78,7 @@
 {{- define "redis-cluster.quantity" }}{{ include "redis-cluster@0.8.0.quantity" . }}{{ end }}
 {{- define "redis-cluster.raiseVolumeSizes" }}{{ include "redis-cluster@0.8.0.raiseVolumeSizes" . }}{{ end }}
 {{- define "redis-cluster.refuse" }}{{ include "redis-cluster@0.8.0.refuse" . }}{{ end }}
+{{- define "redis-cluster.refuseNewDefaults" }}{{ include "redis-cluster@0.8.0.refuseNewDefaults" . }}{{ end }}
 {{- define "redis-cluster.refuseRename" }}{{ include "redis-cluster@0.8.0.refuseRename" . }}{{ end }}
 {{- define "redis-cluster.registerName" }}{{ include "redis-cluster@0.8.0.registerName" . }}{{ end }}
 {{- define "redis-cluster.releaseLabels" }}{{ include "redis-cluster@0.8.0.releaseLabels" . }}{{ end }}

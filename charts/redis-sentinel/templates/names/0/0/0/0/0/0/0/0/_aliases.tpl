@@ -9,6 +9,7 @@
 {{- define "redis-sentinel.allowScaleDown" }}{{ include "redis-sentinel@0.8.0.allowScaleDown" . }}{{ end }}
 {{- define "redis-sentinel.allowedClients" }}{{ include "redis-sentinel@0.8.0.allowedClients" . }}{{ end }}
 {{- define "redis-sentinel.apiServerRule" }}{{ include "redis-sentinel@0.8.0.apiServerRule" . }}{{ end }}
+{{- define "redis-sentinel.appliedValue" }}{{ include "redis-sentinel@0.8.0.appliedValue" . }}{{ end }}
 {{- define "redis-sentinel.applyGlobal" }}{{ include "redis-sentinel@0.8.0.applyGlobal" . }}{{ end }}
 {{- define "redis-sentinel.beforeJob" }}{{ include "redis-sentinel@0.8.0.beforeJob" . }}{{ end }}
 {{- define "redis-sentinel.beforeJobWithPreflight" }}{{ include "redis-sentinel@0.8.0.beforeJobWithPreflight" . }}{{ end }}
@@ -25,6 +26,7 @@
 {{- define "redis-sentinel.disruptionBudget" }}{{ include "redis-sentinel@0.8.0.disruptionBudget" . }}{{ end }}
 {{- define "redis-sentinel.egressRules" }}{{ include "redis-sentinel@0.8.0.egressRules" . }}{{ end }}
 {{- define "redis-sentinel.estimateSeconds" }}{{ include "redis-sentinel@0.8.0.estimateSeconds" . }}{{ end }}
+{{- define "redis-sentinel.exactTag" }}{{ include "redis-sentinel@0.8.0.exactTag" . }}{{ end }}
 {{- define "redis-sentinel.exporterContainer" }}{{ include "redis-sentinel@0.8.0.exporterContainer" . }}{{ end }}
 {{- define "redis-sentinel.exporterPasswordContainer" }}{{ include "redis-sentinel@0.8.0.exporterPasswordContainer" . }}{{ end }}
 {{- define "redis-sentinel.exporterPolicy" }}{{ include "redis-sentinel@0.8.0.exporterPolicy" . }}{{ end }}
@@ -61,6 +63,7 @@
 {{- define "redis-sentinel.passwordKey" }}{{ include "redis-sentinel@0.8.0.passwordKey" . }}{{ end }}
 {{- define "redis-sentinel.passwordSecret" }}{{ include "redis-sentinel@0.8.0.passwordSecret" . }}{{ end }}
 {{- define "redis-sentinel.passwordVolume" }}{{ include "redis-sentinel@0.8.0.passwordVolume" . }}{{ end }}
+{{- define "redis-sentinel.pinFiles" }}{{ include "redis-sentinel@0.8.0.pinFiles" . }}{{ end }}
 {{- define "redis-sentinel.plainJob" }}{{ include "redis-sentinel@0.8.0.plainJob" . }}{{ end }}
 {{- define "redis-sentinel.planFirstInstall" }}{{ include "redis-sentinel@0.8.0.planFirstInstall" . }}{{ end }}
 {{- define "redis-sentinel.podAccountAndNodes" }}{{ include "redis-sentinel@0.8.0.podAccountAndNodes" . }}{{ end }}
@@ -74,6 +77,7 @@
 {{- define "redis-sentinel.quorum" }}{{ include "redis-sentinel@0.8.0.quorum" . }}{{ end }}
 {{- define "redis-sentinel.raiseVolumeSizes" }}{{ include "redis-sentinel@0.8.0.raiseVolumeSizes" . }}{{ end }}
 {{- define "redis-sentinel.refuse" }}{{ include "redis-sentinel@0.8.0.refuse" . }}{{ end }}
+{{- define "redis-sentinel.refuseNewDefaults" }}{{ include "redis-sentinel@0.8.0.refuseNewDefaults" . }}{{ end }}
 {{- define "redis-sentinel.refuseRename" }}{{ include "redis-sentinel@0.8.0.refuseRename" . }}{{ end }}
 {{- define "redis-sentinel.registerName" }}{{ include "redis-sentinel@0.8.0.registerName" . }}{{ end }}
 {{- define "redis-sentinel.releaseLabels" }}{{ include "redis-sentinel@0.8.0.releaseLabels" . }}{{ end }}

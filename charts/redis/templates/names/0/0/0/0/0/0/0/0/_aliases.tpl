@@ -9,6 +9,7 @@
 {{- define "redis.allowScaleDown" }}{{ include "redis@0.8.0.allowScaleDown" . }}{{ end }}
 {{- define "redis.allowedClients" }}{{ include "redis@0.8.0.allowedClients" . }}{{ end }}
 {{- define "redis.apiServerRule" }}{{ include "redis@0.8.0.apiServerRule" . }}{{ end }}
+{{- define "redis.appliedValue" }}{{ include "redis@0.8.0.appliedValue" . }}{{ end }}
 {{- define "redis.applyGlobal" }}{{ include "redis@0.8.0.applyGlobal" . }}{{ end }}
 {{- define "redis.beforeJob" }}{{ include "redis@0.8.0.beforeJob" . }}{{ end }}
 {{- define "redis.beforeJobWithPreflight" }}{{ include "redis@0.8.0.beforeJobWithPreflight" . }}{{ end }}
@@ -25,6 +26,7 @@
 {{- define "redis.disruptionBudget" }}{{ include "redis@0.8.0.disruptionBudget" . }}{{ end }}
 {{- define "redis.egressRules" }}{{ include "redis@0.8.0.egressRules" . }}{{ end }}
 {{- define "redis.estimateSeconds" }}{{ include "redis@0.8.0.estimateSeconds" . }}{{ end }}
+{{- define "redis.exactTag" }}{{ include "redis@0.8.0.exactTag" . }}{{ end }}
 {{- define "redis.exporterContainer" }}{{ include "redis@0.8.0.exporterContainer" . }}{{ end }}
 {{- define "redis.exporterPasswordContainer" }}{{ include "redis@0.8.0.exporterPasswordContainer" . }}{{ end }}
 {{- define "redis.exporterPolicy" }}{{ include "redis@0.8.0.exporterPolicy" . }}{{ end }}
@@ -61,6 +63,7 @@
 {{- define "redis.passwordKey" }}{{ include "redis@0.8.0.passwordKey" . }}{{ end }}
 {{- define "redis.passwordSecret" }}{{ include "redis@0.8.0.passwordSecret" . }}{{ end }}
 {{- define "redis.passwordVolume" }}{{ include "redis@0.8.0.passwordVolume" . }}{{ end }}
+{{- define "redis.pinFiles" }}{{ include "redis@0.8.0.pinFiles" . }}{{ end }}
 {{- define "redis.plainJob" }}{{ include "redis@0.8.0.plainJob" . }}{{ end }}
 {{- define "redis.planFirstInstall" }}{{ include "redis@0.8.0.planFirstInstall" . }}{{ end }}
 {{- define "redis.podAccountAndNodes" }}{{ include "redis@0.8.0.podAccountAndNodes" . }}{{ end }}
@@ -72,6 +75,7 @@
 {{- define "redis.quantity" }}{{ include "redis@0.8.0.quantity" . }}{{ end }}
 {{- define "redis.raiseVolumeSizes" }}{{ include "redis@0.8.0.raiseVolumeSizes" . }}{{ end }}
 {{- define "redis.refuse" }}{{ include "redis@0.8.0.refuse" . }}{{ end }}
+{{- define "redis.refuseNewDefaults" }}{{ include "redis@0.8.0.refuseNewDefaults" . }}{{ end }}
 {{- define "redis.refuseRename" }}{{ include "redis@0.8.0.refuseRename" . }}{{ end }}
 {{- define "redis.registerName" }}{{ include "redis@0.8.0.registerName" . }}{{ end }}
 {{- define "redis.releaseLabels" }}{{ include "redis@0.8.0.releaseLabels" . }}{{ end }}

@@ -8,7 +8,9 @@
 {{- define "rocketmq-topic-transfer.egressRules" }}{{ include "rocketmq-topic-transfer@0.8.0.egressRules" . }}{{ end }}
 {{- define "rocketmq-topic-transfer.estimateSeconds" }}{{ include "rocketmq-topic-transfer@0.8.0.estimateSeconds" . }}{{ end }}
 {{- define "rocketmq-topic-transfer.fullName" }}{{ include "rocketmq-topic-transfer@0.8.0.fullName" . }}{{ end }}
+{{- define "rocketmq-topic-transfer.fullNameOf" }}{{ include "rocketmq-topic-transfer@0.8.0.fullNameOf" . }}{{ end }}
 {{- define "rocketmq-topic-transfer.guardPlaceholder" }}{{ include "rocketmq-topic-transfer@0.8.0.guardPlaceholder" . }}{{ end }}
+{{- define "rocketmq-topic-transfer.hookCredentials" }}{{ include "rocketmq-topic-transfer@0.8.0.hookCredentials" . }}{{ end }}
 {{- define "rocketmq-topic-transfer.hookInput" }}{{ include "rocketmq-topic-transfer@0.8.0.hookInput" . }}{{ end }}
 {{- define "rocketmq-topic-transfer.hookJob" }}{{ include "rocketmq-topic-transfer@0.8.0.hookJob" . }}{{ end }}
 {{- define "rocketmq-topic-transfer.hookMetadata" }}{{ include "rocketmq-topic-transfer@0.8.0.hookMetadata" . }}{{ end }}

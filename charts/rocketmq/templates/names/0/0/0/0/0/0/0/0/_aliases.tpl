@@ -1,5 +1,6 @@
 {{/* The names without a version, for the templates of a parent chart. */}}
 {{- define "rocketmq.addressToken" }}{{ include "rocketmq@0.8.0.addressToken" . }}{{ end }}
+{{- define "rocketmq.admittedNamespaces" }}{{ include "rocketmq@0.8.0.admittedNamespaces" . }}{{ end }}
 {{- define "rocketmq.advisories" }}{{ include "rocketmq@0.8.0.advisories" . }}{{ end }}
 {{- define "rocketmq.affinity" }}{{ include "rocketmq@0.8.0.affinity" . }}{{ end }}
 {{- define "rocketmq.afterJob" }}{{ include "rocketmq@0.8.0.afterJob" . }}{{ end }}
@@ -9,6 +10,7 @@
 {{- define "rocketmq.allowScaleDown" }}{{ include "rocketmq@0.8.0.allowScaleDown" . }}{{ end }}
 {{- define "rocketmq.allowedClients" }}{{ include "rocketmq@0.8.0.allowedClients" . }}{{ end }}
 {{- define "rocketmq.apiServerRule" }}{{ include "rocketmq@0.8.0.apiServerRule" . }}{{ end }}
+{{- define "rocketmq.appliedValue" }}{{ include "rocketmq@0.8.0.appliedValue" . }}{{ end }}
 {{- define "rocketmq.applyGlobal" }}{{ include "rocketmq@0.8.0.applyGlobal" . }}{{ end }}
 {{- define "rocketmq.bindOwnRole" }}{{ include "rocketmq@0.8.0.bindOwnRole" . }}{{ end }}
 {{- define "rocketmq.brokerConfiguration" }}{{ include "rocketmq@0.8.0.brokerConfiguration" . }}{{ end }}
@@ -44,6 +46,7 @@
 {{- define "rocketmq.evictionRules" }}{{ include "rocketmq@0.8.0.evictionRules" . }}{{ end }}
 {{- define "rocketmq.exporterPolicy" }}{{ include "rocketmq@0.8.0.exporterPolicy" . }}{{ end }}
 {{- define "rocketmq.fullName" }}{{ include "rocketmq@0.8.0.fullName" . }}{{ end }}
+{{- define "rocketmq.fullNameOf" }}{{ include "rocketmq@0.8.0.fullNameOf" . }}{{ end }}
 {{- define "rocketmq.guardPlaceholder" }}{{ include "rocketmq@0.8.0.guardPlaceholder" . }}{{ end }}
 {{- define "rocketmq.heap.brokers" }}{{ include "rocketmq@0.8.0.heap.brokers" . }}{{ end }}
 {{- define "rocketmq.heap.console" }}{{ include "rocketmq@0.8.0.heap.console" . }}{{ end }}
@@ -75,6 +78,7 @@
 {{- define "rocketmq.outsideAnnotations" }}{{ include "rocketmq@0.8.0.outsideAnnotations" . }}{{ end }}
 {{- define "rocketmq.override" }}{{ include "rocketmq@0.8.0.override" . }}{{ end }}
 {{- define "rocketmq.ownerContainer" }}{{ include "rocketmq@0.8.0.ownerContainer" . }}{{ end }}
+{{- define "rocketmq.pinFiles" }}{{ include "rocketmq@0.8.0.pinFiles" . }}{{ end }}
 {{- define "rocketmq.pinningRules" }}{{ include "rocketmq@0.8.0.pinningRules" . }}{{ end }}
 {{- define "rocketmq.plainJob" }}{{ include "rocketmq@0.8.0.plainJob" . }}{{ end }}
 {{- define "rocketmq.planFirstInstall" }}{{ include "rocketmq@0.8.0.planFirstInstall" . }}{{ end }}
@@ -90,6 +94,7 @@
 {{- define "rocketmq.quantity" }}{{ include "rocketmq@0.8.0.quantity" . }}{{ end }}
 {{- define "rocketmq.raiseVolumeSizes" }}{{ include "rocketmq@0.8.0.raiseVolumeSizes" . }}{{ end }}
 {{- define "rocketmq.refuse" }}{{ include "rocketmq@0.8.0.refuse" . }}{{ end }}
+{{- define "rocketmq.refuseNewDefaults" }}{{ include "rocketmq@0.8.0.refuseNewDefaults" . }}{{ end }}
 {{- define "rocketmq.refuseRename" }}{{ include "rocketmq@0.8.0.refuseRename" . }}{{ end }}
 {{- define "rocketmq.registerName" }}{{ include "rocketmq@0.8.0.registerName" . }}{{ end }}
 {{- define "rocketmq.releaseLabels" }}{{ include "rocketmq@0.8.0.releaseLabels" . }}{{ end }}
@@ -99,6 +104,7 @@
 {{- define "rocketmq.restoreRules" }}{{ include "rocketmq@0.8.0.restoreRules" . }}{{ end }}
 {{- define "rocketmq.robotText" }}{{ include "rocketmq@0.8.0.robotText" . }}{{ end }}
 {{- define "rocketmq.scraped" }}{{ include "rocketmq@0.8.0.scraped" . }}{{ end }}
+{{- define "rocketmq.selectKeys" }}{{ include "rocketmq@0.8.0.selectKeys" . }}{{ end }}
 {{- define "rocketmq.selectOwnImage" }}{{ include "rocketmq@0.8.0.selectOwnImage" . }}{{ end }}
 {{- define "rocketmq.serverJob" }}{{ include "rocketmq@0.8.0.serverJob" . }}{{ end }}
 {{- define "rocketmq.serviceAccountAnnotations" }}{{ include "rocketmq@0.8.0.serviceAccountAnnotations" . }}{{ end }}
