@@ -72,7 +72,7 @@ fn every_released_input_migrates_to_the_values_of_the_current_chart() {
                     &helms()[1],
                     root.path(),
                     &["template", "shop"],
-                    &values.to_string(),
+                    values.to_string(),
                 );
                 assert!(output.status.success(), "{}", text(&output.stderr));
                 stored(&parse(&text(&output.stdout)), DESIRED)["values"].take()
