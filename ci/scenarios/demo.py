@@ -9,7 +9,7 @@ from typing import Any
 from .bed import ROOT, Bed, merged
 from .chart_release import ChartRelease
 from .load import TOPIC, Load, now
-from .release import OpenRelease
+from .release import Release
 from .rocketmq_transfer import Transfer, beside, kept
 from .trial import Failed, Trial
 
@@ -49,7 +49,7 @@ def received(figures: dict[str, Any]) -> str:
 def demonstrate(trial: Trial, namespace: str) -> dict[str, str]:
     """Installs and changes the releases, checks the result, and returns the lines of the summary."""
     values = merged(defaults(json.loads((ROOT / FORM).read_text())), ANSWERS)
-    source = OpenRelease(trial, namespace, values["brokers"]["image"]["tag"], name="old", values=values)
+    source = Release(trial, namespace, values["brokers"]["image"]["tag"], name="old", values=values)
     print(f"\n== helm install {source.name} {source.chart[0]}\n   Values of the form {FORM}: {json.dumps(values)}")
     print("   The demo also sets one name server, small JVMs and a short client refresh interval.")
     print("   Progress lines begin with the seconds since this install.", flush=True)
@@ -84,7 +84,7 @@ def demonstrate(trial: Trial, namespace: str) -> dict[str, str]:
 def next_steps(bed: Bed) -> str:
     """Commands to paste."""
     kubectl, helm = ("kubectl", bed.helm()[0]) if bed.foreign else ("ci/testbed kubectl", "ci/testbed helm4")
-    image = "" if bed.foreign else "ci/testbed images redis:7.0 && "
+    image = "" if bed.foreign else "ci/testbed images redis:7.2 && "
     flags = " ".join([*bed.plain, f"--set imageRegistry={bed.mirror}", f"-n {NAMESPACE}"])
     return f"""
 List the pods:

@@ -104,7 +104,7 @@ def beside(source: Release, namespace: str, brokers: dict) -> Release:
     """Installs a release that uses the name servers of another one."""
     owner = {"name": source.name, "namespace": source.namespace, "count": source.values["nameServers"]["count"]}
     shared = {"source": "Release", "release": owner}
-    target = OpenRelease(source.trial, namespace, source.version, name="new", values={"brokers": brokers, "nameServers": shared})
+    target = type(source)(source.trial, namespace, source.version, name="new", values={"brokers": brokers, "nameServers": shared})
     target.install()
     return target
 
