@@ -48,7 +48,7 @@ def limits_of(step: Step, chart: str, old: Values, new: Values) -> set[Limit]:
         is_discarding = new.get("scaleIn", {}).get("discardMessages") and new["replicas"] < old["replicas"]
         return {DISCARDED_MESSAGES} if is_discarding else set()
     if chart == "rocketmq":
-        is_asynchronous = any(values["brokers"].get("replication") != "Synchronous" for values in both)
+        is_asynchronous = any(values["brokers"].get("replication") == "Asynchronous" for values in both)
         may_elect = any(values.get("controllers", {}).get("enabled") for values in both) and (is_killed or accident == "partition")
         loses_master = may_elect or accident in VOLUME_LOSSES
         applies = {UNREPLICATED_MESSAGES: is_asynchronous and loses_master, EXPIRED_MESSAGES: accident == EXPIRY}
@@ -58,9 +58,10 @@ def limits_of(step: Step, chart: str, old: Values, new: Values) -> set[Limit]:
     end_together = accident == "hand-edit" or (accident in DELETIONS | VOLUME_LOSSES and (step.kind in STOPS or bool(step.bystanders)))
     # Beside an idle release's only victim, a copy keeps running.
     has_survivor = step.kind == "wait" and not step.bystanders and accident not in ("group-outage", "days-later", "hand-edit")
+    flushes = {values.get("persistence", {}).get("flush", "Always" if chart == "redis" else "EverySecond") for values in both}
     applies = {
         UNREPLICATED_WRITES: any(copies) and (is_killed or accident == "partition" or end_together),
-        UNSYNCED_WRITES: is_killed and any(values.get("persistence", {}).get("flush", "EverySecond") == "EverySecond" for values in both),
+        UNSYNCED_WRITES: is_killed and "EverySecond" in flushes,
         UNSAVED_WRITES: is_killed and "Snapshots" in modes,
         EVERYTHING: "None" in modes and (not all(copies) or step.kind in STOPS or (accident in KILLS | DELETIONS and not has_survivor)),
     }

@@ -7,11 +7,12 @@ from random import Random
 from scenarios.bed import merged
 from scenarios.judging import JUDGED_BROKERS, JUDGED_ELECTED, RABBITMQ_PLUGINS, UNREPLICATED
 from scenarios.rabbitmq_release import declared
+from scenarios.release import OPEN
 
 from .access import ADMINISTRATOR, other_tls
 from .steps import Shape, Values
 
-REDIS_VERSIONS = ["Redis 7.0", "Redis 8.8"]
+REDIS_VERSIONS = ["Redis 7.2", "Redis 8.8"]
 VERSIONS = {
     "redis": REDIS_VERSIONS,
     "redis-sentinel": REDIS_VERSIONS,
@@ -33,13 +34,13 @@ def draw_shape(chart: str, versions: list[str], deployers: list[str], random: Ra
     if chart == "rabbitmq":
         values = {**declared(QUEUES), "plugins": RABBITMQ_PLUGINS, "replicas": random.choice([1, 3, 3])}
     elif chart == "rocketmq" and version.startswith("4."):
-        values = {"brokers": {"groups": 1, "replication": random.choice(["Asynchronous", "Synchronous"])}}
+        values = merged(OPEN, {"brokers": {"groups": 1, "replication": random.choice(["Asynchronous", "Synchronous"])}})
     elif chart == "rocketmq":
         values = merged({}, random.choice([JUDGED_BROKERS, JUDGED_ELECTED]))
         # Enabling them later keeps this number.
         values = merged(values, {"controllers": {"count": 1}})
         if random.random() < 0.5:
-            values["accessControl"] = {"secretName": ADMINISTRATOR}
+            values = merged(merged(OPEN, values), {"accessControl": random.choice([{}, {"secretName": ADMINISTRATOR}])})
     else:
         # A single server without persistence has no volume, and may lose everything in any step.
         modes = ["AppendOnly", "AppendOnly", "Both", "Snapshots", "Snapshots" if chart == "redis" else "None"]
@@ -87,10 +88,10 @@ def applies(kind: str, chart: str, values: Values) -> bool:
         # Kubernetes rejects the expansion of these volumes.
         "change:grow_volumes": "host-directory" not in str(values),
         "restore": "backup" in values,
-        "users": "accessControl" in values,
+        "users": "secretName" in values.get("accessControl", {}),
         "switchover": values.get("controllers", {}).get("enabled") or (chart.startswith("redis") and has_copies(chart, values)),
         # The second release has neither Secret.
         "takeover": not values.get("tls", {}).get("secretName"),
-        "transfer": "accessControl" not in values and not values.get("tls", {}).get("secretName"),
+        "transfer": values.get("accessControl") == OPEN["accessControl"] and not values.get("tls", {}).get("secretName"),
     }
     return bool(needs.get(kind, True))

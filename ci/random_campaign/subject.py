@@ -22,7 +22,7 @@ from scenarios.object_store import ObjectStore
 from scenarios.post_render import TEAM, plugin, through, write
 from scenarios.rabbitmq_release import RabbitMQ
 from scenarios.redis_release import RedisRelease
-from scenarios.release import OpenRelease
+from scenarios.release import OPEN, Release
 from scenarios.trial import Failed, Trial
 
 from .access import create_secrets
@@ -38,6 +38,8 @@ TIMEOUT = "10m"
 KEPT_REVISIONS = 9
 COMMAND_SECONDS = 900
 INTERNAL_ERROR = 70
+# What decides which losses are documented, where a released chart has another default.
+RELEASED_DEFAULTS: dict[str, Values] = {"redis": {"persistence": {"flush": "EverySecond"}}, "rocketmq": OPEN}
 REFUSALS = ("Refused", "execution error", "values don't meet", "the upgrade is refused")
 
 
@@ -74,7 +76,7 @@ def release_of(trial: Trial, namespace: str, shape: Shape) -> ChartRelease:
     if shape.chart == "rabbitmq":
         return RabbitMQ(trial, namespace, shape.version, values=values)
     if shape.chart == "rocketmq":
-        return OpenRelease(trial, namespace, shape.version, values=values)
+        return Release(trial, namespace, shape.version, values=values)
     return RedisRelease(trial, namespace, shape.version, values=values, chart_name=shape.chart)
 
 
@@ -149,6 +151,8 @@ class Subject:
     def install(self) -> None:
         """Installs the release, with a bucket if it has backups."""
         release = self.release
+        if self.against:
+            release.values = merged(RELEASED_DEFAULTS.get(release.chart_name, {}), release.values)
         release.bed.images(release.image)
         create_secrets(release)
         if "backup" in release.values:

@@ -9,7 +9,7 @@ from .bed import Bed, output
 from .kubernetes import lives, ready, versions
 from .load import Load, now
 from .redis_release import RedisRelease
-from .release import OpenRelease, Release
+from .release import Release
 from .rocketmq_faults import uninstalled
 from .rocketmq_name_servers import settled
 from .trial import Trial, scenario, until
@@ -36,7 +36,7 @@ def argo_phases(trial: Trial) -> None:
     """As Argo CD syncs the chart: install, name servers 1, 3, 1 under load with pruning, a sync without a change, deletion."""
     with trial.bed.namespace("accept-argo") as namespace:
         trial.bed.images("rocketmq:5.4.0")
-        release = OpenRelease(trial, namespace, "5.4.0", values={"brokers": {"replicasPerGroup": 0}})
+        release = Release(trial, namespace, "5.4.0", values={"brokers": {"replicasPerGroup": 0}})
         application = Application(release)
         trial.figure("first sync", f"{application.sync():.1f} s")
         until("all pods are ready", lambda: all(ready(pod) for pod in release.pods()), 120)
@@ -104,7 +104,7 @@ def kubectl_apply(trial: Trial) -> None:
     """`helm template | kubectl apply` with both Helms: a cluster that works, and Jobs that end well; the same again is no change."""
     with trial.bed.namespace("accept-kubectl") as namespace:
         trial.bed.images("rocketmq:5.4.0")
-        release = OpenRelease(trial, namespace, "5.4.0", values={"brokers": {"groups": 1, "replicasPerGroup": 0}})
+        release = Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1, "replicasPerGroup": 0}})
         for major in (4, 3):
             apply_rendered(trial, release, major)
         until("all pods are ready", lambda: all(ready(pod) for pod in release.pods()), 300)

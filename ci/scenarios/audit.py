@@ -13,7 +13,7 @@ from .console import page_transfer
 from .gitops import gitops_rocketmq
 from .kubernetes import lives
 from .member_operations import act
-from .release import OpenRelease
+from .release import Release
 from .rocketmq_recovery import SINGLE, fail, recover, revert_mistake, revert_without_hooks, store_message
 from .rocketmq_volumes import grow
 from .trial import Trial, scenario, until
@@ -27,7 +27,7 @@ ANY = "*"  # whatever the object's name
 def late_scale_out(trial: Trial) -> None:
     """A quota delays a scale-out until Helm has failed; the next upgrade deletes the broker that Helm no longer tracks."""
     with trial.bed.namespace("accept-late-scale-out") as namespace:
-        release = OpenRelease(trial, namespace, "5.4.0", values={"brokers": SINGLE})
+        release = Release(trial, namespace, "5.4.0", values={"brokers": SINGLE})
         release.install()
         good, kubectl = release.values, [*trial.bed.kubectl, "--namespace", namespace]
         output([*kubectl, "create", "quota", "no-volumes", "--hard=persistentvolumeclaims=0"])
@@ -46,7 +46,7 @@ def late_scale_out(trial: Trial) -> None:
 def leftovers(trial: Trial) -> None:
     """Hooks remove what mistakes have left: unbound PVCs, the Jobs of disabled hooks, and crashing pods, whose logs they save."""
     with trial.bed.namespace("accept-leftovers") as namespace:
-        api, release = trial.bed.api, OpenRelease(trial, namespace, "5.4.0", values={"brokers": {"groups": 1, "replicasPerGroup": 1}})
+        api, release = trial.bed.api, Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1, "replicasPerGroup": 1}})
         trial.bed.images(release.image)
         fail(release, "install", {"brokers": {"storage": {"className": "no-such-class"}}})
         # The uninstall deletes the Role of the Job that still waits, so its last requests would be refused.
@@ -148,7 +148,7 @@ def unused(trial: Trial, rights: dict[str, set[Right]]) -> list[str]:
 
 def granted(trial: Trial) -> dict[str, set[Right]]:
     """The rights that the chart's hook Roles grant, from the chart as Helm renders it."""
-    release = OpenRelease(trial, "accept-audit", "5.4.0")
+    release = Release(trial, "accept-audit", "5.4.0")
     rendered = output([*trial.bed.helm(), "template", release.name, *release.chart, "--namespace", release.namespace])
     found: dict[str, set[Right]] = {}
     for document in rendered.split("\n---\n"):

@@ -6,7 +6,7 @@ import json
 import shutil
 
 from .bed import CACHE, CI, command_result, output
-from .release import OpenRelease
+from .release import Release
 from .trial import Trial, scenario
 
 # What the form says nothing of: where the trial's images are.
@@ -29,7 +29,7 @@ def forms(trial: Trial) -> None:
     for form in filled[1:]:
         trial.equal(form["values"], first, f"values of {form['library']} in {form['language']}")
     with trial.bed.namespace("accept-forms") as namespace:
-        release = OpenRelease(trial, namespace, "5.4.0")
+        release = Release(trial, namespace, "5.4.0")
         images = {name: {"image": release.values[name]["image"]} for name in IMAGES}
         release.values = {name: {**first[name], **images[name]} for name in IMAGES}
         release.install()

@@ -14,7 +14,7 @@ from .kubernetes import lives, ready
 from .rabbitmq_release import RabbitMQ, declared
 from .redis_recovery import KEYS, count_replies
 from .redis_release import CLUSTER, SENTINEL, RedisRelease
-from .release import OpenRelease, Release
+from .release import Release
 from .rocketmq_client import ONE_BROKER, Server
 from .trial import Trial, scenario, until
 
@@ -43,7 +43,7 @@ def await_counts(release: ChartRelease, *, pods: int, claims: int) -> None:
 
 def master(release: Release, group: int) -> Server:
     """The master of a group, reached through its Service."""
-    return Server(f"{release.full_name}-broker-{group}-master.{release.namespace}.svc.cluster.local:10911")
+    return Server(f"{release.full_name}-broker-{group}-master.{release.namespace}.svc.cluster.local:10911", keys=release.administrator)
 
 
 def consume(release: Release, group: int) -> None:
@@ -79,7 +79,7 @@ def gitops_redis(trial: Trial) -> None:
 def gitops_rocketmq(trial: Trial) -> None:
     """RocketMQ keeps its messages through scaling, a scale-in without hooks, new global values and a missing image."""
     with trial.bed.namespace("accept-gitops-rocketmq") as namespace:
-        release = OpenRelease(trial, namespace, "5.4.0", values={"brokers": ONE_BROKER, **TOPICS})
+        release = Release(trial, namespace, "5.4.0", values={"brokers": ONE_BROKER, **TOPICS})
         trial.bed.images(release.image)
         application, good = Application(release, ["-server-side"]), release.values
         # Protected StatefulSets that never started must not outlive a corrected commit.

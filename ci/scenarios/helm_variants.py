@@ -12,7 +12,7 @@ from .chart_release import ChartRelease
 from .gitops import DELETED, HUGE, TOPICS, await_counts, check_keys, consume, master, write_keys
 from .kubernetes import lives
 from .redis_release import CLUSTER, SENTINEL, RedisRelease
-from .release import OpenRelease
+from .release import Release
 from .rocketmq_faults import uninstalled
 from .trial import Trial, scenario, until
 
@@ -73,7 +73,7 @@ def has_skipped_hooks(release: ChartRelease) -> bool:
 def no_hooks_rocketmq(trial: Trial) -> None:
     """A broker survives a scale-in with --no-hooks, and the same upgrade with hooks drains and deletes it."""
     with trial.bed.namespace("accept-no-hooks-rocketmq") as namespace:
-        release = OpenRelease(trial, namespace, "5.4.0", values={"brokers": {"replicasPerGroup": 0}, **TOPICS})
+        release = Release(trial, namespace, "5.4.0", values={"brokers": {"replicasPerGroup": 0}, **TOPICS})
         release.install()
         master(release, 1).send("orders", 0, "order-1")
         upgrade_without_hooks(release, {"brokers": {"groups": 1}})

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 from collections.abc import Collection, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
@@ -110,15 +109,9 @@ def needs_tls(release: ChartRelease) -> bool:
 
 def rocketmq_client(release: Release, witness: Witness, pending_seconds: int) -> RocketMQ:
     """A client that signs as the administrator, if there is one."""
-    keys = []
-    if name := release.values.get("accessControl", {}).get("secretName"):
-        secret = release.bed.api.get("secrets", release.namespace, name)
-        if secret is None:
-            raise Failed(f"Secret {name} does not exist")
-        keys = [base64.b64decode(secret["data"][key]).decode() for key in ("accessKey", "secretKey")]
     name_servers = release.name_servers(release.values["nameServers"]["count"])
     prefix = f"{release.namespace}_{release.full_name}-broker-"
-    return RocketMQ(witness, name_servers, prefix, keys=keys, tls=needs_tls(release), pending_seconds=pending_seconds)
+    return RocketMQ(witness, name_servers, prefix, keys=release.administrator.split(), tls=needs_tls(release), pending_seconds=pending_seconds)
 
 
 def redis_client(release: RedisRelease) -> Worker:

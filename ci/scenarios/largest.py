@@ -11,7 +11,7 @@ from .object_store import ObjectStore, backup_command
 from .rabbitmq_large import peak_megabytes
 from .redis_cluster import check_slots
 from .redis_release import CLUSTER, RedisRelease
-from .release import OpenRelease
+from .release import Release
 from .rocketmq_recovery import SINGLE
 from .trial import Trial, scenario
 
@@ -41,7 +41,7 @@ def rocketmq_large(trial: Trial) -> None:
     with trial.bed.namespace("accept-rocketmq-large") as namespace:
         names = {"heapMegabytes": 256, "resources": {"limits": {"memory": "640Mi"}}}
         values = {"brokers": SINGLE, "nameServers": names, **backing_up(ObjectStore(trial, namespace))}
-        release = OpenRelease(trial, namespace, "5.4.0", values=values)
+        release = Release(trial, namespace, "5.4.0", values=values)
         release.install()
         for first in range(0, TOPICS, TOPICS_PER_REQUEST):
             numbers = range(first, first + TOPICS_PER_REQUEST)

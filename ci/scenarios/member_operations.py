@@ -18,7 +18,7 @@ from .load import Load
 from .rabbitmq_release import RabbitMQ, declared
 from .redis_load import Filling, RedisLoad
 from .redis_release import CLUSTER, SENTINEL, RedisRelease
-from .release import OpenRelease
+from .release import Release
 from .sabotage import pod_processes
 from .trial import Trial, scenario, until
 
@@ -133,7 +133,7 @@ def cluster(trial: Trial, namespace: str) -> None:
 
 def rocketmq(trial: Trial, namespace: str) -> None:
     """One group with controllers, whose replica still has the deleted topics."""
-    release = OpenRelease(trial, namespace, "5.4.0", values=JUDGED_ELECTED)
+    release = Release(trial, namespace, "5.4.0", values=JUDGED_ELECTED)
     release.install()
     with judged(release, without=["several files"]) as baseline:
         load = Load(release, watched=1)
@@ -154,7 +154,7 @@ def rocketmq(trial: Trial, namespace: str) -> None:
 
 def rocketmq4(trial: Trial, namespace: str) -> None:
     """Without controllers, an idle master is rebuilt from a replica that still has the deleted topics."""
-    release = OpenRelease(trial, namespace, "4.9.7", values={"brokers": {"groups": 1}})
+    release = Release(trial, namespace, "4.9.7", values={"brokers": {"groups": 1}})
     release.install()
     with judged(release, without=["several files"]) as baseline:
         rebuild(release, f"{release.full_name}-broker-0-master-0")

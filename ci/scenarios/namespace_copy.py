@@ -14,7 +14,7 @@ from .gitops import check_keys, write_keys
 from .kubernetes import lives, ready
 from .rabbitmq_release import RabbitMQ
 from .redis_release import CLUSTER, SENTINEL, RedisRelease
-from .release import OpenRelease, Release
+from .release import Release
 from .rocketmq_recovery import SINGLE, store_message, stored_bytes
 from .trial import Trial, scenario, until
 
@@ -134,5 +134,5 @@ def namespace_copy(trial: Trial) -> None:
     """In each family, copied objects refuse to start, and a release on copied volumes runs on its own or refuses."""
     for chart, values in ((SENTINEL, SMALL_SENTINEL), (CLUSTER, {"shards": {"replicasPerShard": 0}})):
         with_copies(RedisRelease(trial, f"accept-copy-{chart}", "Redis 7.0", chart_name=chart, values=values), write_keys, check_redis)
-    with_copies(OpenRelease(trial, "accept-copy-rocketmq", "5.4.0", values={"brokers": SINGLE}), store_message, check_rocketmq)
+    with_copies(Release(trial, "accept-copy-rocketmq", "5.4.0", values={"brokers": SINGLE}), store_message, check_rocketmq)
     with_copies(RabbitMQ(trial, "accept-copy-rabbitmq", values={"replicas": 1}), RabbitMQ.check_one_cluster, check_rabbitmq)

@@ -20,7 +20,7 @@ from .rabbitmq_clients import connected
 from .rabbitmq_release import RabbitMQ, declared
 from .redis_backup import VOLUME, create_volume
 from .redis_release import CLUSTER, SENTINEL, RedisRelease
-from .release import OpenRelease, Release
+from .release import Release
 from .trial import Failed, Trial, scenario, until
 from .workstation import workstation
 from .zone_loss import outage
@@ -42,7 +42,7 @@ def on_call(trial: Trial) -> None:
         releases = (
             RedisRelease(trial, spaces[0], REDIS, chart_name=SENTINEL, values={"servers": {"replicas": 1}}),
             RedisRelease(trial, spaces[1], REDIS, chart_name=CLUSTER),
-            OpenRelease(trial, spaces[2], "5.4.0", values={"brokers": {"groups": 1}}),
+            Release(trial, spaces[2], "5.4.0", values={"brokers": {"groups": 1}}),
             RabbitMQ(trial, spaces[3], values={**declared(["orders"]), **LOG_FILES}),
         )
         sentinel, cluster, rocketmq, rabbitmq = engineers = [Engineer(release, laptop) for release in releases]

@@ -87,6 +87,12 @@ class Release(ChartRelease):
         found = [name for name in names if self.bed.api.get("secrets", self.namespace, name)]
         return (found[0], found[-1]) if found else ()
 
+    @property
+    def administrator(self) -> str:
+        """The keys of the administrator, or an empty string without ACL."""
+        names = [self.values.get("accessControl", {}).get("secretName"), *self.generated_keys]
+        return next((self.keys(name) for name in names if name), "")
+
     def keys(self, secret: str) -> str:
         """The access key and the secret key in a Secret."""
         data = self.bed.api.get("secrets", self.namespace, secret)["data"]
@@ -137,7 +143,7 @@ class Release(ChartRelease):
     def tell(self, pod: str, port: int, code: int, fields: dict[str, str], body: str = "") -> int:
         """Tells one of its servers something, and returns the code with which it answers: 0 where it does so."""
         address = self.bed.api.get("pods", self.namespace, f"{self.full_name}-{pod}")["status"]["podIP"]
-        keys = "".join(self.keys(secret) for secret in self.generated_keys[:1] if pod.startswith("broker"))
+        keys = self.administrator if pod.startswith("broker") else ""
         command = self.bed.net("python3", "-I", rocketmq_remoting.__file__, f"{address}:{port}", code, json.dumps(fields), body)
         return json.loads(output(command, input=keys))["code"]
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from .load import Load
-from .release import ONE_COMPILER, OpenRelease, Release
+from .release import ONE_COMPILER, Release
 from .rocketmq_groups import claims
 from .rocketmq_transfer import Transfer, beside, kept
 from .trial import Trial, scenario, until
@@ -51,7 +51,7 @@ def remove(trial: Trial) -> None:
     with trial.bed.namespace("accept-remove-detours") as namespace:
         storage = {"onScaleIn": "Delete", "onUninstall": "Delete"}
         brokers = {**BROKERS, "orderedTopics": "Spread", "drainMinutes": 6, "storage": storage, "pod": ON_LARGE_NODE}
-        release = OpenRelease(trial, namespace, "5.4.0", values={"brokers": brokers})
+        release = Release(trial, namespace, "5.4.0", values={"brokers": brokers})
         release.install()
         load = detoured(release)
         check_waited(trial, "the removal", release.succeed("upgrade", {"brokers": {"groups": 1}}))
@@ -64,7 +64,7 @@ def transfer(trial: Trial) -> None:
     """5.5.0: a topic moves with delayed, retried, half and POP messages on their way: all arrive."""
     with trial.bed.namespace("accept-transfer-detours") as namespace:
         brokers = {**BROKERS, "groups": 1, "pod": ALL_COMPILERS}
-        source = OpenRelease(trial, namespace, "5.5.0", name="old", values={"brokers": brokers})
+        source = Release(trial, namespace, "5.5.0", name="old", values={"brokers": brokers})
         source.install()
         load = detoured(source)
         target = beside(source, namespace, brokers)

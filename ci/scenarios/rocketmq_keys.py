@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from .kubernetes import lives
 from .load import ORDER_NAMESPACE
-from .release import OpenRelease
+from .release import Release
 from .rocketmq_transfer import KEY_VALUE, PUT_KEY_VALUE
 from .trial import Trial, scenario
 
@@ -14,7 +14,7 @@ def last_copy(trial: Trial) -> None:
     """5.5.0: each of two name servers without volumes has a key that the other one has lost; after their restart both have both."""
     with trial.bed.namespace("accept-last-copy") as namespace:
         values = {"nameServers": {"count": 2, "storage": {"mode": "EmptyDir"}}, "brokers": {"groups": 1, "replicasPerGroup": 0}}
-        release = OpenRelease(trial, namespace, "5.5.0", values=values)
+        release = Release(trial, namespace, "5.5.0", values=values)
         release.install()
         keys = {f"name-server-{number}": {"namespace": ORDER_NAMESPACE, "key": f"topic-{number}"} for number in range(2)}
         (group,) = release.brokers()

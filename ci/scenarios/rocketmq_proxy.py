@@ -5,7 +5,7 @@ from __future__ import annotations
 from .bed import output
 from .kubernetes import ready
 from .load import Load
-from .release import OpenRelease, Release
+from .release import Release
 from .trial import Trial, scenario, until
 
 GRPC, REMOTING, METRICS = 8081, 8080, 5557
@@ -24,7 +24,7 @@ def check_proxies(trial: Trial, protocol: str) -> None:
     with trial.bed.namespace(f"accept-proxy-{protocol}") as namespace:
         proxy = {"enabled": True, "replicas": 1}
         values = {"brokers": BROKERS, "proxy": proxy, "metrics": {"enabled": True}}
-        release = OpenRelease(trial, namespace, "5.5.0", values=values)
+        release = Release(trial, namespace, "5.5.0", values=values)
         release.install()
         trial.equal(restarts(release), 0, "restarts of proxies while brokers came up")
         host = release.proxy(GRPC).rpartition(":")[0]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from .dead_node import findings
 from .load import TOPIC, Load
 from .member_operations import act
-from .release import OpenRelease
+from .release import Release
 from .rocketmq_transfer import Transfer, beside, kept
 from .trial import Trial, scenario
 
@@ -14,7 +14,7 @@ from .trial import Trial, scenario
 def return_to_old_replica(trial: Trial) -> None:
     """4.9.7: a topic returns to its first group only after a rebuild of the replica, which has kept the topic's queues."""
     with trial.bed.namespace("accept-transfer-return") as namespace:
-        source = OpenRelease(trial, namespace, "4.9.7", name="old", values={"brokers": {"groups": 1, "replicasPerGroup": 1}})
+        source = Release(trial, namespace, "4.9.7", name="old", values={"brokers": {"groups": 1, "replicasPerGroup": 1}})
         source.install()
         load = Load(source, watched=1)
         target = beside(source, namespace, {"groups": 1, "replicasPerGroup": 0})

@@ -97,7 +97,7 @@ def only_replica(trial: Trial) -> None:
         release = Release(trial, namespace, "5.4.0")
         release.install()
         address = trial.bed.api.get("services", namespace, f"{release.full_name}-broker-0-master")["spec"]["clusterIP"]
-        master, replica = Server(f"{address}:10911", keys=release.keys(release.generated_keys[0])), f"{release.full_name}-{REPLICA}"
+        master, replica = Server(f"{address}:10911", keys=release.administrator), f"{release.full_name}-{REPLICA}"
 
         def await_permission(permission: int) -> None:
             until(f"permission {permission}", lambda: f"brokerPermission={permission}" in master.call(BROKER_CONFIGURATION), 360, every=2)

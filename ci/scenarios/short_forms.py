@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import json
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -14,12 +15,15 @@ from typing import Any
 from . import rabbitmq_clients
 from .bed import CACHE, CI, ROOT, command_result, output, program, values_file
 from .rabbitmq_release import RabbitMQ
+from .release import Release
 from .rocketmq_client import PUT_GROUP, PUT_TOPIC, Server
 from .trial import Failed, Trial, scenario
 
 NAMESPACE = "accept-short-forms"
 CLUSTER_INFO = 106
 UNITS = {"m": 0.001, "Mi": 2**20, "Gi": 2**30, " MiB": 2**20, " GiB": 2**30, "": 1}
+# What tells a pinned default from the same value that a form has submitted.
+PIN_STATE = re.compile(r'^  defaulted: .*|\\"defaulted\\":\[[^]]*\]|networking.k8s.io/v1 NetworkPolicy \S+-former-default\\n', re.MULTILINE)
 Form = dict[str, Any]
 
 
@@ -49,7 +53,8 @@ def fill_in(trial: Trial) -> tuple[list[Form], list[Form]]:
 def render(trial: Trial, chart: str, *arguments: str) -> dict[int, str]:
     """Return the lines of a published chart's manifests."""
     bed = trial.bed
-    return dict(enumerate(output([*bed.helm(), "template", f"{bed.publish()}/{chart}", *bed.plain, *arguments]).splitlines()))
+    objects = output([*bed.helm(), "template", f"{bed.publish()}/{chart}", *bed.plain, *arguments]).split("\n---")
+    return dict(enumerate(PIN_STATE.sub("", "\n---".join(it for it in objects if "-former-default\n" not in it)).splitlines()))
 
 
 def compare_libraries(trial: Trial, own: Form, plain: list[Form]) -> None:
@@ -108,15 +113,17 @@ def use_rabbitmq(trial: Trial, details: dict[str, str]) -> str:
     return text
 
 
-def use_rocketmq(_: Trial, details: dict[str, str]) -> str:
+def use_rocketmq(trial: Trial, details: dict[str, str]) -> str:
     """Find the broker through a name server, then send a message and read it."""
     name_server = Server(f"{details['host']}:{details['port']}")
     # Each broker group registers a topic with its own name.
     group = name_server.call(CLUSTER_INFO).split('"brokerName":"')[1].split('"')[0]
-    broker = Server(name_server.masters(group)[group])
+    broker = Server(name_server.masters(group)[group], keys=f"{details['username']} {details['password']}")
     queues = {"readQueueNums": 1, "writeQueueNums": 1}
-    broker.call(PUT_TOPIC, topic="orders", defaultTopic="TBW102", perm=6, topicFilterType="SINGLE_TAG", order="false", **queues)
-    broker.call(PUT_GROUP, json.dumps({"groupName": "shop"}))
+    release = Release(trial, NAMESPACE, "5.4.0", details["host"].partition("-name-server")[0])
+    administrator = Server(broker.address, keys=release.administrator)
+    administrator.call(PUT_TOPIC, topic="orders", defaultTopic="TBW102", perm=6, topicFilterType="SINGLE_TAG", order="false", **queues)
+    administrator.call(PUT_GROUP, json.dumps({"groupName": "shop"}))
     broker.send("orders", 0, "hello")
     return broker.read("orders", 0, "shop")
 

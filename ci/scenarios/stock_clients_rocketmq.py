@@ -20,7 +20,7 @@ from .authority import Authority
 from .bed import merged, output, program
 from .judging import witness_in
 from .kubernetes import lives
-from .release import OpenRelease, Release
+from .release import Release
 from .rocketmq_proxy import BROKERS, settled
 from .sabotage import pod_processes
 from .stock_clients import Application, Applications, running
@@ -42,13 +42,11 @@ VALUES = {
     "proxy": {"enabled": True, "replicas": 1},
     "topics": [{"name": name, "queues": QUEUES, "messageType": TYPES.get(name, "Normal")} for name in NAMES],
     "consumerGroups": [{"name": name} for name in NAMES],
-    "accessControl": {"secretName": "administrator", "enforced": True},
-    "connectionSecret": {"enabled": True},
 }
 USER = {"name": "shop", "secretName": "shop", "publish": ["shop-*", TRACES], "subscribe": ["shop-*"], "groups": ["shop-*"]}
 SECURED = {
     "tls": {"secretName": "tls", "enforced": True},
-    "accessControl": {"users": [USER]},
+    "accessControl": {"secretName": "administrator", "users": [USER]},
     "connectionSecret": {"accountSecretName": "shop"},
 }
 
@@ -59,10 +57,11 @@ def stock_clients(trial: Trial, is_secured: bool) -> None:
     members = clients()
     with trial.bed.namespace(f"accept-stock-rocketmq{'-secured' if is_secured else ''}") as namespace:
         shutil.rmtree(trial.bed.explanations / namespace, ignore_errors=True)  # with the broadcast offsets of an earlier run
-        release = OpenRelease(trial, namespace, "5.4.0", values=merged(VALUES, SECURED if is_secured else {}))
-        administrator = new_keys(release, "administrator")
+        release = Release(trial, namespace, "5.4.0", values=merged(VALUES, SECURED if is_secured else {}))
         authority = secure(release) if is_secured else ""
         release.install()
+        access_key, secret_key = release.administrator.split()
+        administrator = (access_key, secret_key)
         if is_secured:
             expire(release, administrator)
         with running(release, "ROCKETMQ_", list(members.values()), authority) as applications:
@@ -104,7 +103,8 @@ def new_keys(release: Release, user: str) -> tuple[str, str]:
 
 def secure(release: Release) -> str:
     """Creates the Secrets of the declared user and of TLS, and returns the CA certificate."""
-    new_keys(release, "shop")
+    for user in ("administrator", "shop"):
+        new_keys(release, user)
     with tempfile.TemporaryDirectory() as home:
         keys = Authority(Path(home) / "authority").secret()
     apply(release, "Secret", "tls", {"stringData": keys})
@@ -187,17 +187,17 @@ def rotate_user(release: Release, applications: Applications) -> None:
 
 
 def rotate_administrator(release: Release, applications: Applications) -> None:
-    """Follows the manual: upgrades to a second administrator, restarts the applications, and deletes the first."""
+    """Follows the manual: upgrades to a second administrator, and deletes the first. The applications keep their generated user."""
 
     def mqadmin(command: str, *flags: str) -> None:
         pod = ["--namespace", release.namespace, "exec", f"{release.full_name}-broker-0-master-0"]
         said = output([*release.bed.kubectl, *pod, "--", "sh", "/scripts/cli.sh", command, "-c", release.full_name, *flags])
         release.trial.check("success" in said, f"{command} failed: {said}")
 
+    former, login = release.administrator.split()[0], applications.connection()["password"]
     user, key = new_keys(release, "successor")
     mqadmin("createUser", "-t", "Super", "-u", user, "-p", key)
     release.succeed("upgrade", {"accessControl": {"secretName": user}})
     until("the proxy has been replaced", lambda: settled(release), 240)
-    release.trial.equal(applications.connection()["password"], key, "the password in the connection Secret")
-    applications.restart()
-    mqadmin("deleteUser", "-u", "administrator")
+    release.trial.equal(applications.connection()["password"], login, "the password in the connection Secret")
+    mqadmin("deleteUser", "-u", former)

@@ -20,7 +20,7 @@ from .rabbitmq_maintenance import retain_message
 from .rabbitmq_release import RabbitMQ, declared
 from .redis_load import RedisLoad
 from .redis_release import CLUSTER, SENTINEL, RedisRelease
-from .release import OpenRelease, Release
+from .release import Release
 from .sabotage import pod_processes
 from .trial import Trial, scenario, until
 
@@ -183,17 +183,17 @@ def rocketmq(trial: Trial, namespace: str) -> None:
     """Without controllers, and with users. The log has one file, so a new replica receives all of it by replication."""
     trial.bed.api.create("secrets", namespace, {"metadata": {"name": "acl"}, "stringData": KEYS})
     values = merged(JUDGED_BROKERS, {"accessControl": {"secretName": "acl", "enforced": False}})
-    move_brokers(OpenRelease(trial, namespace, "5.4.0", values=values), "several files", rate=RATE)
+    move_brokers(Release(trial, namespace, "5.4.0", values=values), "several files", rate=RATE)
 
 
 def controllers(trial: Trial, namespace: str) -> None:
     """With controllers, the replica that has just been moved is elected."""
-    move_brokers(OpenRelease(trial, namespace, "5.4.0", values=JUDGED_ELECTED))
+    move_brokers(Release(trial, namespace, "5.4.0", values=JUDGED_ELECTED))
 
 
 def rocketmq4(trial: Trial, namespace: str) -> None:
     """The master is restored from a replica that has needed the older files."""
-    move_brokers(OpenRelease(trial, namespace, "4.9.7", values={"brokers": {"groups": 1}}))
+    move_brokers(Release(trial, namespace, "4.9.7", values={"brokers": {"groups": 1}}))
 
 
 def standalone(trial: Trial, namespace: str) -> None:

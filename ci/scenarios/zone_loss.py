@@ -19,7 +19,7 @@ from .redis_cluster import ZONE
 from .redis_load import Filling, RedisLoad
 from .redis_release import CLUSTER, SENTINEL, RedisRelease
 from .redis_sentinel import Set
-from .release import OpenRelease, Release
+from .release import Release
 from .rocketmq_controllers import ELECTED, address_of, all_in_sync, elections
 from .trial import Trial, scenario, until
 
@@ -152,7 +152,7 @@ def rabbitmq(trial: Trial, namespace: str) -> None:
 def rocketmq(trial: Trial, namespace: str) -> None:
     """Loses the master of the only broker group and a controller."""
     values = merged(ELECTED, {**ZONED, "nameServers": {"count": 2}, "brokers": {"groups": 1}})
-    release = OpenRelease(trial, namespace, "5.4.0", values=values)
+    release = Release(trial, namespace, "5.4.0", values=values)
     release.install()
     check_spread(release, "controller")
     until("the brokers are in sync", lambda: all_in_sync(release), 180, every=2)
