@@ -134,6 +134,7 @@ def sentinel(trial: Trial, namespace: str, is_secured: bool) -> None:
     values = {"servers": {"replicas": 2}, "haproxy": {"enabled": True, "image": IMAGE}}
     release = RedisRelease(trial, namespace, REDIS, chart_name=SENTINEL, values=values)
     with writing(release, is_secured, {"sentinel": "sentinel", "haproxy": "standalone"}) as applications:
+        applications.survive("a switchover", lambda: midships(release, "switchover"))
         disturb(release, applications, {"servers": {"replicas": 3}}, {"servers": {"replicas": 2}})
 
 

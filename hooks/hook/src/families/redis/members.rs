@@ -32,6 +32,8 @@ const FEEDER_BURST: u64 = 16 << 20;
 /// How long a Sentinel may need to learn of a new replica.
 const DISCOVERY: Duration = Duration::from_secs(15);
 const DISCOVERY_POLL: Duration = Duration::from_millis(250);
+/// How long the clients of a former master stay connected while the Sentinels still name it.
+const ANNOUNCEMENT: Duration = Duration::from_secs(3);
 
 type ReplyFields = BTreeMap<String, String>;
 
@@ -277,12 +279,30 @@ impl RedisMembers {
             if information.text("run_id") == master.get("runid").map(String::as_str)
                 && information.text("role") == Some("slave")
             {
-                return self
-                    .ask(sentinel, &["SENTINEL", "FAILOVER", &watch.master_name])
-                    .await;
+                self.ask::<()>(sentinel, &["SENTINEL", "FAILOVER", &watch.master_name])
+                    .await?;
+                return self.disconnect_clients(server, master.get("runid")).await;
             }
         }
         Ok(())
+    }
+
+    /// Closes the connections of the former master, because some clients ask the Sentinels only when they reconnect. Sentinel does
+    /// that when it demotes a master, but `FAILOVER` has demoted this one.
+    async fn disconnect_clients(
+        &self,
+        server: &Server,
+        run_id: Option<&String>,
+    ) -> Result<(), String> {
+        let announced = async {
+            while (self.views().await.iter()).any(|(_, master, _)| master.get("runid") == run_id) {
+                tokio::time::sleep(DISCOVERY_POLL).await;
+            }
+        };
+        // A client that is sent back too early finds a replica, and asks again.
+        let _ = tokio::time::timeout(ANNOUNCEMENT, announced).await;
+        self.ask(server, &["CLIENT", "KILL", "TYPE", "normal"])
+            .await
     }
 }
 
