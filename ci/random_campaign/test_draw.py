@@ -37,7 +37,7 @@ class Draws(unittest.TestCase):
 
     def test_half_of_the_changes_use_the_command(self):
         for chart in VERSIONS:
-            steps = sequence(chart, 5, 500)[1]
+            steps = [step for seed in range(4) for step in sequence(chart, seed, 250)[1]]
             changes = [step.uses_command for step in steps if step.values or step.kind == "stop-and-start"]
             self.assertAlmostEqual(sum(changes) / len(changes), 0.5, delta=0.1)
             self.assertEqual(sum(step.uses_command for step in steps), sum(changes))

@@ -35,8 +35,8 @@ class Limits(unittest.TestCase):
 
     def test_a_kill_loses_what_the_persistence_mode_says(self):
         kill = Step("wait", accident="killed-server")
-        self.assertEqual(of_redis(kill, flush="Always"), set())
-        self.assertEqual(of_redis(kill), {UNSYNCED_WRITES})
+        self.assertEqual(of_redis(kill), set())
+        self.assertEqual(of_redis(kill, flush="EverySecond"), {UNSYNCED_WRITES})
         self.assertEqual(of_redis(kill, "redis-cluster", flush="Always"), {UNREPLICATED_WRITES})
         self.assertIn(UNSAVED_WRITES, of_redis(kill, mode="Snapshots"))
 

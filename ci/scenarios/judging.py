@@ -111,7 +111,8 @@ def rocketmq_client(release: Release, witness: Witness, pending_seconds: int) ->
     """A client that signs as the administrator, if there is one."""
     name_servers = release.name_servers(release.values["nameServers"]["count"])
     prefix = f"{release.namespace}_{release.full_name}-broker-"
-    return RocketMQ(witness, name_servers, prefix, keys=release.administrator.split(), tls=needs_tls(release), pending_seconds=pending_seconds)
+    keys = release.administrator.split()
+    return RocketMQ(witness, name_servers, prefix, keys=keys, tls=needs_tls(release), pending_seconds=pending_seconds)
 
 
 def redis_client(release: RedisRelease) -> Worker:
