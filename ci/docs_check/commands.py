@@ -6,6 +6,7 @@ import shlex
 import subprocess
 import tempfile
 from collections.abc import Iterator
+from functools import cache
 from itertools import groupby
 from pathlib import Path
 
@@ -36,6 +37,12 @@ def run(command: list[str]) -> subprocess.CompletedProcess[str]:
         return subprocess.run(command, cwd=directory, env=environment, input="", capture_output=True, text=True, timeout=60, check=False)
 
 
+@cache
+def plugin_commands(hook: Path) -> list[str]:
+    """The commands that `midships` passes on to the plugin."""
+    return re.findall(r"^  ([a-z][a-z-]+)  ", run([str(hook), "--help"]).stdout, re.MULTILINE)
+
+
 def usage_error(words: list[str], programs: dict[str, Path], *, on_call: bool) -> str:
     """Why a command's program rejects its arguments. Empty if it accepts them, or if `programs` lacks it."""
     if any(re.search(r"<\w+>", word) for word in words):
@@ -46,6 +53,8 @@ def usage_error(words: list[str], programs: dict[str, Path], *, on_call: bool) -
             errors = run([str(programs["midships-hook"]), *arguments]).stderr
             return errors if "Usage: " in errors or "try '--help'" in errors else ""
         case ["midships" | "bin/midships", *arguments]:
+            if "midships-hook" in programs and arguments[0] in plugin_commands(programs["midships-hook"]):
+                return usage_error(["kubectl", "midships", *words[1:]], programs, on_call=on_call)
             result = run([str(programs["midships"]), *arguments, "--help"])
             return result.stderr or "it is rejected" if result.returncode else ""
         case ["kubectl", "krew", *_] if not on_call:

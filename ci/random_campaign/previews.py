@@ -18,6 +18,7 @@ MAY_REFUSE = "may refuse this"
 TESTS_PODS = "new pods are admitted"
 NOT_PLANNED = "was not planned"
 OTHER_CHECKS = "makes other checks"
+NOT_COMPARED = "were not compared"
 
 
 def has_note(preview: Preview, phrase: str) -> bool:
@@ -95,3 +96,13 @@ def value_differences(preview: Preview, old: Values, new: Values) -> list[str]:
         *(f"{path}: changed, but is not in the preview" for path in changed if not overlaps(path, named)),
         *(f"{path}: is in the preview, but did not change" for path in named if not overlaps(path, changed)),
     ]
+
+
+def live_differences(preview: Preview, name: str, *, is_reset: bool) -> list[str]:
+    """How the fate of a setting that was changed by hand differs from the preview. Without a comparison, the preview must say so."""
+    if preview["liveSettings"] is None:
+        return [] if has_note(preview, NOT_COMPARED) else ["the preview neither lists live settings nor says so"]
+    named = [not setting["isKept"] for setting in preview["liveSettings"] if name in setting["text"]]
+    # A restart that the preview expects may turn out to be a resize.
+    is_exact = is_reset or not has_note(preview, RESIZED)
+    return [f"{name}: reset is {is_reset}, but the preview has {named}"] if is_exact and named != [is_reset] else []

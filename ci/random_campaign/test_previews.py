@@ -34,6 +34,17 @@ def differences(shown: Preview, before: list[dict[str, Any]], after: list[dict[s
     return pod_differences(shown, by_preview_name(before), by_preview_name(after))
 
 
+class LiveSettingComparison(unittest.TestCase):
+    def test_a_setting_must_be_named_with_its_fate(self) -> None:
+        for is_kept, is_reset, count in ((False, True, 0), (True, False, 0), (True, True, 1), (False, False, 1), (None, True, 1)):
+            settings = [] if is_kept is None else [{"text": "pod a has hz 1", "isKept": is_kept}]
+            self.assertEqual(len(previews.live_differences({**preview(), "liveSettings": settings}, "hz", is_reset=is_reset)), count)
+
+    def test_a_preview_without_a_comparison_must_say_so(self) -> None:
+        for note, count in (("", 1), (previews.NOT_COMPARED, 0)):
+            self.assertEqual(len(previews.live_differences({**preview(note=note), "liveSettings": None}, "hz", is_reset=True)), count)
+
+
 class PodComparison(unittest.TestCase):
     def test_each_list_must_be_exact(self) -> None:
         before, after = [pod("a-0"), pod("a-1"), pod("b-0")], [pod("a-0", "new"), pod("a-1"), pod("c-0")]

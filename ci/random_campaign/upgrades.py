@@ -4,18 +4,21 @@ from __future__ import annotations
 
 import json
 import time
+import zlib
 from dataclasses import dataclass
 from typing import Any
 
 from scenarios.bed import merged, output
 from scenarios.trial import Failed
 
+from .hand_edits import HandEdit, hand_edit
 from .previews import (
     Pods,
     Preview,
     announces_refusal,
     by_preview_name,
     lacks_plan,
+    live_differences,
     pod_differences,
     suspects_post_renderer,
     value_differences,
@@ -37,7 +40,23 @@ class CheckedUpgrade:
     is_undisturbed: bool  # whether the release is healthy at first, and has no accident
 
     def run(self) -> Outcome:
-        """Gets the preview, and then makes the change."""
+        """Gets the preview, and then makes the change. In some, a live setting was first changed by hand."""
+        # The change decides, so that a replay makes the same edit.
+        lot = zlib.crc32(json.dumps(self.change, sort_keys=True).encode()) % 3
+        is_exact = self.is_steady and self.is_undisturbed and "stopped" not in self.change
+        edit = hand_edit(self.subject.release, protects_data=lot == 0) if is_exact and lot < 2 else None
+        if edit is None:
+            return self.checked(None)
+        original = edit.read()
+        self.subject.release.trial.note(f"by hand: {edit.name}={edit.value}")
+        edit.write(edit.value)
+        outcome = self.checked(edit)
+        if edit.read() == edit.value:
+            edit.write(original)
+        return outcome
+
+    def checked(self, edit: HandEdit | None) -> Outcome:
+        """Compares the preview with what the change does."""
         subject, trial = self.subject, self.subject.release.trial
         history, pods, claims, old = self.history(), self.pods(), subject.identities(), self.values("--all")
         preview = subject.preview_upgrade(self.change)
@@ -52,6 +71,9 @@ class CheckedUpgrade:
             if self.is_undisturbed:
                 trial.equal(value_differences(preview, old, self.values("--all")), [], "differences from the preview's values")
                 self.check_pods(preview, pods)
+            if edit:
+                found = live_differences(preview, edit.name, is_reset=edit.read() != edit.value)
+                trial.equal(found, [], "differences from the preview's live settings")
         elif is_exact and preview["refusals"]:
             trial.check(outcome.is_refusal, f"the preview refused a change that began and failed: {outcome.text[-3000:]}")
             trial.equal(self.pods(), pods, "pods after a refusal")

@@ -11,9 +11,9 @@ TEMPLATES = "src/generate/src/templates"
 # Findings are listed by their ID. The others hold tests, simulators or help texts, define the placeholders, or run their commands.
 SKIPPED = re.compile(r"/(doctor|tests|simulation)[/.]|_tests\.rs$|/(fixtures|examples|remedy)\.rs$|/drain\.sh$")
 PLACEHOLDERS = {
-    "Upgrade": "helm upgrade",
-    "Rollback": "helm rollback",
-    "Reapply": "helm rollback APPLIED",
+    "Upgrade": "midships upgrade",
+    "Rollback": "midships rollback",
+    "Reapply": "midships rollback APPLIED",
     "SkipHooks": "helm --no-hooks",
     "UndoTransfer": "helm uninstall",
 }

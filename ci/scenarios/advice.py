@@ -8,7 +8,6 @@ import shutil
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from .bed import program
 from .gitops import check_keys, write_keys
 from .lanes import Part, in_lanes
 from .on_call_engineer import Engineer
@@ -29,7 +28,6 @@ class Reader(Engineer):
         self.major = major
         laptop.use_helm(major)
         laptop.pull(release.chart_name)
-        (laptop.home / "bin/midships").symlink_to(program("midships"))
         (laptop.home / ".kube").mkdir()
         shutil.copy(laptop.home / f"{release.namespace}-admin.json", laptop.home / ".kube/config")
         (laptop.home / ".kube/config").chmod(0o600)

@@ -97,9 +97,9 @@ def kill_during(reader: Reader, phase: str, action: str, change: dict[str, Any] 
 
 
 def upgrade_with_good_values(reader: Reader, command: str) -> None:
-    """Completes a printed `helm upgrade` with the release, its chart and its values."""
+    """Completes a printed `midships upgrade` with the release and its values."""
     (reader.laptop.home / "values.json").write_text(json.dumps(reader.release.values))
-    reader.paste(f"{command} {reader.release.name} $CHARTS/redis --values values.json")
+    reader.paste(f"{command} {reader.release.name} --reset-values --values values.json")
 
 
 def last_good(reader: Reader, text: str) -> str:
@@ -109,8 +109,8 @@ def last_good(reader: Reader, text: str) -> str:
 
 
 def roll_back_as_told(reader: Reader, text: str) -> None:
-    """Completes a printed `helm rollback` with the release and the revision."""
-    reader.paste(f"{reader.printed(text, 'helm rollback')} {reader.release.name} {last_good(reader, text)}")
+    """Completes a printed `midships rollback` with the release. It must choose the revision by itself."""
+    reader.paste(f"{reader.printed(text, 'midships rollback')} {reader.release.name}")
 
 
 def line(text: str, label: str) -> str:
@@ -134,7 +134,7 @@ def refused_install(reader: Reader) -> None:
     look_up(reader)
     create = reader.printed(line(said, "FIX"), "kubectl create secret")
     reader.paste(f"kubectl delete secret {SECRET} && {create} password={PASSWORD} {SECRET}")
-    upgrade_with_good_values(reader, "helm upgrade --install")
+    upgrade_with_good_values(reader, "midships upgrade")
     write_keys(reader.release)
 
 
@@ -145,7 +145,7 @@ def failed_install(reader: Reader) -> None:
     reader.inspect("pod-not-starting", 'configmap "late" not found')
     reader.inspect("operation-failed", ">>> FIX: ")
     unblock(reader)
-    reader.paste(reader.printed(line(said, "FIX"), "helm rollback"))
+    reader.paste(reader.printed(line(said, "FIX"), "midships rollback"))
 
 
 def install_without_job(reader: Reader) -> None:
@@ -174,9 +174,9 @@ def killed_early(reader: Reader) -> None:
     await_job(reader, "before")
     from_doctor = f"kubectl midships {reader.printed(look_up(reader), 'unlock')} {reader.release.name}"
     said = reader.refusal(f"midships install {reader.release.name} redis --load-command true")
-    unlocked = reader.paste(from_doctor if reader.major == 3 else reader.printed(said, "kubectl midships unlock"))
-    reader.trial.check("helm rollback" not in unlocked, f"a first install cannot be rolled back: {unlocked}")
-    upgrade_with_good_values(reader, reader.printed(unlocked, "helm upgrade"))
+    unlocked = reader.paste(from_doctor if reader.major == 3 else reader.printed(said, "midships unlock"))
+    reader.trial.check("rollback" not in unlocked, f"a first install cannot be rolled back: {unlocked}")
+    upgrade_with_good_values(reader, reader.printed(unlocked, "midships upgrade"))
     write_keys(reader.release)
 
 
@@ -209,7 +209,7 @@ def upgrade_timeout(reader: Reader) -> None:
     unblock(reader)
     await_job(reader, "after")
     undone = reader.release.apply("upgrade", major=reader.major)
-    reader.paste(reader.printed(undone.stdout + undone.stderr, "helm rollback"))
+    reader.paste(reader.printed(undone.stdout + undone.stderr, "midships rollback"))
     reader.trial.equal(reader.setting("maxclients"), "777", "the setting after the command of the warning")
     reader.check_recovered()
     reader.kubectl("delete", "configmap", "late")
@@ -275,8 +275,8 @@ def refused_rollback(reader: Reader) -> None:
 
     reader.paste(reader.printed(refuse(), "helm rollback"))
     reader.check_recovered()
-    unlocked = reader.paste(reader.printed(refuse(), "kubectl midships unlock"))
-    upgrade_with_good_values(reader, reader.printed(unlocked, "helm upgrade"))
+    unlocked = reader.paste(reader.printed(refuse(), "midships unlock"))
+    upgrade_with_good_values(reader, reader.printed(unlocked, "midships upgrade"))
     reader.check_recovered()
     refuse()
     reader.follow("helm-pending")
@@ -349,4 +349,4 @@ def deleted_journal(reader: Reader) -> None:
     reader.install()
     reader.kubectl("delete", "configmap", f"{reader.release.full_name}-journal")
     said = reader.refusal(f"kubectl midships reconcile {reader.release.name}")
-    reader.paste(reader.printed(said, "helm rollback"))
+    reader.paste(reader.printed(said, "midships rollback"))

@@ -18,6 +18,7 @@ from .redis_release import STANDALONE
 from .redis_standby import Site, Writer
 from .second_cluster import SECOND_API, access, second_cluster, write_kubeconfig
 from .trial import Trial, scenario, until
+from .workstation import CONFIRMING
 
 VERSION = "Redis 8.8"
 BACKUP = {"backup": {"enabled": True, "destination": {"type": "PVC", "claimName": "backups"}}}
@@ -52,14 +53,17 @@ class Laptop:
 
     def __post_init__(self) -> None:
         helm = self.trial.bed.testbed("program", "helm4").strip()
-        (self.home / "helm").write_text(f'#!/bin/sh\nexec {shlex.quote(helm)} "$@" --plain-http\n')
+        plain = 'case "$1" in install | upgrade) set -- "$@" --plain-http ;; esac\n'
+        (self.home / "helm").write_text(f'#!/bin/sh\n{plain}exec {shlex.quote(helm)} "$@"\n')
         (self.home / "helm").chmod(0o755)
-        (self.home / "midships-hook").symlink_to(program("midships-hook"))
+        (self.home / "kubectl").symlink_to(self.trial.bed.testbed("program", "kubectl").strip())
+        for name in ("midships", "midships-hook"):
+            (self.home / name).symlink_to(program(name))
 
     def run(self, line: str, exit_code: int = 0) -> str:
         """Runs a command line, checks its exit code, and returns its output."""
         settings = f"export PATH={self.home}:$PATH KUBECONFIG={self.home}/config CHARTS={self.trial.bed.publish()}"
-        result = command_result(self.trial.bed.net("sh", "-c", f"{settings}; {line}"))
+        result = command_result(self.trial.bed.net("sh", "-c", f"{settings}; {CONFIRMING}{line}"))
         self.trial.note(f"$ {line}\n{result.stdout[:3000]}")
         self.trial.equal(result.returncode, exit_code, f"exit code of `{line}` ({result.stderr[-2000:]})")
         return result.stdout
@@ -139,8 +143,8 @@ def switch_over(laptop: Laptop, east: BalancedSite, west: BalancedSite) -> None:
     """Runs the commands that `doctor` prints, under writes."""
     trial, writer = laptop.trial, Writer(east, west)
     text = laptop.run("midships-hook doctor orders --context east --context west")
-    commands = [line.strip() for line in text.partition("is safe now")[2].splitlines() if line.strip().startswith("helm ")]
-    trial.equal([command.rpartition("--kube-context ")[2] for command in commands], ["east", "west"], "the contexts of the commands")
+    commands = [line.strip() for line in text.partition("is safe now")[2].splitlines() if line.strip().startswith("midships ")]
+    trial.equal([command.rpartition("--context ")[2] for command in commands], ["east", "west"], "the contexts of the commands")
     laptop.run(commands[0])
     trial.equal(laptop.finding()["id"], "primary-missing", "the finding between the two steps")
     laptop.run(commands[1])

@@ -14,6 +14,7 @@ from typing import Any
 
 from .bed import ROOT, command_result, merged, program
 from .chart_release import ChartRelease
+from .workstation import CONFIRMING
 
 BLOCK = re.compile(r"^ *```(\w+)[^\n]*\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
 
@@ -69,7 +70,8 @@ class Guide:
         self.release.trial.note(f"guide: {script.splitlines()[0]}")
         environment = {**os.environ, "PATH": f"{self.home}:{os.environ['PATH']}", "CHARTS": self.release.bed.publish()}
         pipe = subprocess.PIPE
-        return subprocess.Popen(["bash", "-ec", script], cwd=self.home, env=environment, stdout=pipe, stderr=subprocess.STDOUT, text=True)
+        shell = ["bash", "-ec", CONFIRMING + script]
+        return subprocess.Popen(shell, cwd=self.home, env=environment, stdout=pipe, stderr=subprocess.STDOUT, text=True)
 
     def finish(self, process: subprocess.Popen[str], *, succeeds: bool = True) -> str:
         """Waits for a block, checks its outcome, and returns its output."""

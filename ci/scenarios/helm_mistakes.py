@@ -52,7 +52,7 @@ def check_broken_component(release: RedisRelease) -> None:
     release.trial.check(f"Deployment {release.full_name}-haproxy" in result.stderr, f"the failure does not name HAProxy: {result.stderr}")
     release.values = good
     release.succeed("upgrade")
-    command = f"helm rollback {release.name} 3 -n {release.namespace}"
+    command = f"midships rollback {release.name} 3 -n {release.namespace}"
     release.trial.check(has_event(release, "ConfigurationWarning", command), "the Job did not announce the return to older values")
     helm = Helm.rollback(release, 3)
     until("the change is applied again", lambda: "haproxy" in output([*kubectl, "get", "deployments", "--output=name"]), 120)

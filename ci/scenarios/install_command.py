@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shlex
 import tempfile
 import uuid
@@ -124,7 +125,7 @@ def check_refusals(user: NewUser, namespace: str) -> None:
 
 
 def check_changes(user: NewUser, namespace: str, *, has_registry_first: bool) -> None:
-    """An existing release changes only with --upgrade, and keeps what was set before."""
+    """`install` does not change an existing release. The command that it prints does, and keeps what was set before."""
     trial = user.trial
     first, other = (user.install(namespace, has_registry=has_registry_first == is_first) for is_first in (True, False))
     user.expect(f"{first} --set commonLabels.team=shop --timeout 1s", 1, "Helm failed")
@@ -132,13 +133,13 @@ def check_changes(user: NewUser, namespace: str, *, has_registry_first: bool) ->
     trial.equal(user.redis(namespace, "set greeting hello"), "OK", "the reply to a write")
     before = user.state(namespace)
     setting = "--set tuning.maxClients=500"
-    user.expect(f"{first} {setting}", 1, "tuning.maxClients", "--upgrade")
-    user.expect(other, 1, "hook.image", "--upgrade")
-    user.expect(first.replace("cache redis", "cache rabbitmq") + " --upgrade", 1, "not the midships chart rabbitmq")
+    user.expect(f"{first} {setting}", 1, "tuning.maxClients", "`midships upgrade cache")
+    user.expect(first.replace("cache redis", "cache rabbitmq"), 1, "not the midships chart rabbitmq")
+    advised = re.findall(r"`(midships upgrade [^`]* --chart [^`]*)`", user.run(f"{other} 2>&1", 1))
+    trial.equal(len(advised), 1, "commands that move to the other hook image")
     trial.equal(user.state(namespace), before, "the revisions and the server after the refusals")
-    user.expect(f"{first} --upgrade {setting} --timeout 1s", 1, "Helm failed")
-    user.expect(f"{first} --upgrade", 1, "would take back its change of tuning.maxClients")
-    said = user.run(f"{other} --upgrade {setting}")
+    user.run(f"bin/{advised[0]} {setting}")
+    said = user.run(other)
     printed = said[said.index("export CHARTS=") :].strip()
     user.run(f"{printed} --set-string tuning.configuration.hz=20")
     user.expect(other, 0, "nothing to change")

@@ -101,8 +101,8 @@ def switch_over(laptop: Laptop, east: ClusterSite, west: ClusterSite, ledger: Le
     # The warnings are the gap of the scale-out, and the second cluster's single node.
     trial, text = east.trial, laptop.run(PAIR, 1)
     trial.check("Replication, up, lag" in text, "the pair has no link with a lag")
-    commands = [line.strip() for line in text.partition("is safe now")[2].splitlines() if line.strip().startswith("helm ")]
-    trial.equal([command.rpartition("--kube-context ")[2] for command in commands], ["east", "west"], "the contexts of the commands")
+    commands = [line.strip() for line in text.partition("is safe now")[2].splitlines() if line.strip().startswith("midships ")]
+    trial.equal([command.rpartition("--context ")[2] for command in commands], ["east", "west"], "the contexts of the commands")
     old, new = Writer(east), Writer(west)
     laptop.run(commands[0])
     trial.equal(laptop.finding()["id"], "primary-missing", "the finding between the two steps")

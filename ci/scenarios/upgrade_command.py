@@ -9,7 +9,6 @@ import shlex
 
 from .advice import Reader
 from .advice_helm import BLOCKED, HELMS, await_job, job, unblock
-from .bed import program
 from .chart_release import ChartRelease, Helm
 from .on_call_engineer import Engineer
 from .rabbitmq_release import RabbitMQ
@@ -18,7 +17,7 @@ from .redis_restore_command import INTERRUPTED, QUESTION
 from .release import Release
 from .rocketmq_recovery import SINGLE
 from .trial import Trial, scenario, until
-from .upgrade_command_user import REFUSED, UpgradeCommand, UpgradeTerminal, Values, run_cases
+from .upgrade_command_user import HAS_CHANGES, REFUSED, UpgradeCommand, UpgradeTerminal, Values, run_cases
 from .workstation import workstation
 
 CTRL_C = b"\x03"
@@ -54,7 +53,6 @@ def check_family(release: ChartRelease, count: str, operations: dict[int, str], 
     trial = release.trial
     release.install()
     with workstation(trial.bed) as laptop:
-        (laptop.home / "bin/midships").symlink_to(program("midships"))
         engineer = Engineer(release, laptop, has_tls=False)
         command = UpgradeCommand(engineer, engineer.flags)
         trial.check(laptop.run(f"helm show chart {shlex.join(release.chart)}").returncode != 0, "the workstation reaches the registry")
@@ -100,7 +98,7 @@ def nested(path: str, value: object) -> Values:
 @scenario("upgrade-command", HELMS, needs_power=True, product="redis")
 def everyday(trial: Trial, major: int) -> None:
     """`midships upgrade` takes Helm's forms of values, refuses before Helm runs, asks on a terminal, and resumes after Ctrl-C."""
-    run_cases(trial, major, [value_forms, refusals, prompt, interrupt])
+    run_cases(trial, major, [value_forms, refusals, prompt, interrupt, pipeline, way_back, conflict])
 
 
 def value_forms(reader: Reader, command: UpgradeCommand) -> None:
@@ -134,6 +132,7 @@ def refusals(reader: Reader, command: UpgradeCommand) -> None:
     missing_secret = "--set authentication.secretName=mistyped"
     with command.changing_nothing():
         command.run("--set tuning.maxClients=many", REFUSED, "maxClients", "nothing was changed")
+        command.run("--set tuning.maxClient=5", REFUSED, "tuning.maxClient: ", "maxClients")
         command.run("--set persistence.mode=None", REFUSED, "persistence.storage.mode", "nothing was changed")
         command.run("--set 'version=Redis 6.2'", REFUSED, "REFUSED: version", "cannot read", "--skip-plan")
         command.run(missing_secret, REFUSED, "REFUSED: ", "mistyped", "--skip-plan")
@@ -183,8 +182,64 @@ def interrupt(reader: Reader, command: UpgradeCommand) -> None:
     shown = terminal.expect_end(INTERRUPTED, f"Job {after} keeps running", "run this command again")
     reader.expect_status("failed")
     unblock(reader)
-    reader.paste(f"timeout 180 {reader.printed(shown, 'kubectl midships watch')}")
+    reader.paste(f"timeout 180 {reader.printed(shown, 'midships watch')}")
     await_job(reader, "after")
     with command.adding_revision(BLOCKED):
         command.run(arguments)
+    reader.check_recovered()
+
+
+def pipeline(reader: Reader, command: UpgradeCommand) -> None:
+    """A pipeline makes a release match its file, learns of drift by the exit code, and causes no downtime without --yes."""
+    release, trial = reader.release, reader.trial
+    (reader.laptop.home / "git.json").write_text(json.dumps(release.values))
+    wanted = release.values
+    reader.install({"tuning": {"maxClients": 500}})
+    check = "-f git.json --reset-values --dry-run --detailed-exitcode"
+    with command.changing_nothing():
+        command.run("-f git.json --dry-run --detailed-exitcode", 0, "stay unless you pass --reset-values: tuning.maxClients")
+        command.run(f"{check} --diff", HAS_CHANGES, "tuning.maxClients: 500 -> 10000", "+++ ConfigMap", "maxclients 10000")
+        said = reader.refusal(f"echo y | command {command.line('--set tuning.threads=2')}")
+        trial.check("DOWNTIME" in said and "pass --yes" in said, f"the refusal is: {said}")
+    reader.paste(f"command {command.line('-f git.json --reset-values')}")
+    trial.equal(command.helm("get values"), wanted, "the values after --reset-values")
+    command.run(check)
+    trial.equal(reader.paste(f"midships cli {release.name} -- config set hz 33").strip(), "OK", "the reply through `cli`")
+    command.run(check, HAS_CHANGES, "Live setting reset", 'hz "33" instead of "10"')
+    said = reader.refusal(f"midships doctor {release.name}")
+    trial.check(f" midships reconcile {release.name}" in said and "kubectl midships" not in said, f"doctor says: {said}")
+    said = reader.refusal(f"HELM_NAMESPACE=elsewhere kubectl midships doctor {release.name}")
+    trial.check("elsewhere" in said, f"the plugin ignores HELM_NAMESPACE: {said}")
+
+
+def way_back(reader: Reader, command: UpgradeCommand) -> None:
+    """`midships rollback` passes over revisions that failed or changed nothing, and refuses in its preview what the Job would."""
+    name, trial = reader.release.name, reader.trial
+    reader.install()
+    trial.check("no earlier revision" in reader.refusal(f"midships rollback {name}"), "a rollback of the first revision")
+    command.run("--set tuning.maxClients=500")
+    command.run("")
+    said = reader.paste(f"midships rollback {name}")
+    trial.check("tuning.maxClients: 500 -> 10000" in said, f"the preview is: {said}")
+    trial.equal(reader.setting("maxclients"), "10000", "the setting after the rollback")
+    command.run("--set tuning.databases=32", 0, "POINT OF NO RETURN")
+    reader.paste(f"midships cli {name} -- -n 20 set far away")
+    for _ in range(2):
+        command.run("--set authentication.secretName=mistyped --skip-plan", REFUSED)
+    with command.changing_nothing():
+        command.run("--set tuning.databases=16", REFUSED, "would remove database 20")
+        trial.check("would remove database 20" in reader.refusal(f"midships rollback {name} 1"), "the rollback's refusal")
+        trial.check("--no-hooks: " in reader.refusal(f"midships rollback {name} 1 --no-hooks"), "a change without hooks")
+    reader.paste(f"midships rollback {name}")
+    trial.equal(reader.history()[-1]["description"], "Rollback to 5", "the revision after two refused upgrades")
+    reader.check_recovered()
+
+
+def conflict(reader: Reader, command: UpgradeCommand) -> None:
+    """--force-conflicts takes back a field that was changed by hand, and is harmless with Helm 3."""
+    reader.install()
+    reader.kubectl("set", "resources", f"statefulset/{reader.release.full_name}-server", "--containers=server", "--requests=cpu=77m")
+    if reader.major == 4:
+        command.run("--set tuning.maxClients=500", REFUSED, "pass --force-conflicts")
+    command.run("--set tuning.maxClients=500 --force-conflicts")
     reader.check_recovered()

@@ -38,6 +38,9 @@ def check_only_previewed(command: UpgradeCommand, owner: str, to_commit: Values)
         command.run(f"{SETTING} --yes", ONLY_PREVIEWED, "tuning.maxClients: 10000 -> 500", f"belong to {owner}", "maxClients: 500")
         preview = command.preview(SETTING)
         command.run("--set 'version=Redis 6.2'", REFUSED, "cannot read")
+        if owner != "its parent chart":
+            said = command.engineer.laptop.run(f"midships rollback {command.engineer.release.name}").stderr
+            trial.check("revert them in Git" in said, f"a rollback is not refused: {said}")
     trial.equal((preview["managedBy"], preview["valuesToCommit"], preview["helmCommand"]), (owner, to_commit, None), "the preview")
 
 
@@ -74,6 +77,14 @@ def subchart(reader: Reader, command: UpgradeCommand) -> None:
     check_only_previewed(command, "its parent chart", {"cache": SET_VALUES})
     preview = command.preview("--set cache.tuning.maxClients=500")
     reader.trial.equal(preview["valuesToCommit"], {"cache": SET_VALUES}, "the values to commit, given the alias")
+    preview = command.preview(f"{SETTING},global.imageRegistry=mirror.example.org")
+    expected = {"cache": SET_VALUES, "global": {"imageRegistry": "mirror.example.org"}}
+    reader.trial.equal(preview["valuesToCommit"], expected, "the values to commit, with a global one")
+    for path in ("global.imageRegistry=mirror.example.org", "cache.enabled=false"):
+        command.run(f"--set {path} --fail-on-data-loss", REFUSED, NOT_PREVIEWED, path.partition("=")[0])
+    release.succeed("upgrade", {"cache": SET_VALUES}, major=reader.major, chart=[str(parent / "shop")])
+    reader.trial.check("tuning.maxClients: 500 -> 10000" in reader.paste(f"midships rollback {release.name}"), "no preview of the rollback")
+    reader.trial.equal(reader.history()[-1]["description"], "Rollback to 1", "the newest revision")
 
 
 def post_renderer(reader: Reader, command: UpgradeCommand) -> None:
@@ -125,7 +136,7 @@ def pending_revision(reader: Reader, command: UpgradeCommand) -> None:
     await_job(reader, "before")
     with command.changing_nothing():
         said = command.run(SETTING, REFUSED, "is pending-upgrade").stderr
-    reader.paste(reader.printed(said, "kubectl midships unlock"))
+    reader.paste(reader.printed(said, "midships unlock"))
     command.run(SETTING, 0, "tuning.maxClients: 10000 -> 500")
     reader.trial.equal(reader.setting("maxclients"), "500", "the server's setting")
     reader.check_recovered()
@@ -198,7 +209,7 @@ def move_to_this_version(reader: Reader, command: UpgradeCommand) -> None:
     before = lives(release.pods())
     source = ["--registry", bed.publish(), "--version", VERSION, *bed.plain, "--set", "hook.image.repository=null"]
     environment = ["env", f"HOME={home}", f"PATH={home / 'bin'}:{os.defpath}"]
-    printed = output(bed.net(*environment, "midships", "upgrade", release.name, "-n", release.namespace, *source))
+    printed = output(bed.net(*environment, "midships", "upgrade", release.name, "-n", release.namespace, "--yes", *source))
     versions = f'chart version: "{RELEASES[-1].version}" -> "{VERSION}"'
     reader.trial.check(versions in printed, f"the preview lacks the versions:\n{printed}")
     newest = command.helm("history")[-1]

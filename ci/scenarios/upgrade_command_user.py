@@ -24,7 +24,7 @@ from .workstation import workstation
 
 Values = dict[str, Any]
 
-REFUSED, ONLY_PREVIEWED = 1, 3
+REFUSED, ONLY_PREVIEWED, HAS_CHANGES = 1, 3, 4
 
 
 @dataclass

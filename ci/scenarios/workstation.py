@@ -20,6 +20,8 @@ from .prometheus import in_network
 
 OUTSIDE = Path("/run/netns/testbed-client")
 CONTEXT = "production"
+# Stands in for the person who responds to the question of a change. `command midships` runs without it.
+CONFIRMING = 'midships() { case $1 in upgrade | rollback) set -- "$@" --yes ;; esac; command midships "$@"; }\n'
 
 
 def relay(listener: socket.socket, target: tuple[str, int]) -> None:
@@ -39,7 +41,7 @@ def relay(listener: socket.socket, target: tuple[str, int]) -> None:
 
 
 class Workstation:
-    """A home directory with a kubeconfig, kubectl, Helm, the kubectl plugin and the charts."""
+    """A home directory with a kubeconfig, kubectl, Helm, midships with its kubectl plugin, and the charts."""
 
     def __init__(self, bed: Bed, home: Path, port: int) -> None:
         self.bed, self.home, self.port = bed, home, port
@@ -47,6 +49,7 @@ class Workstation:
         for name, source in (("kubectl", "kubectl"), ("helm", "helm4")):
             (home / "bin" / name).symlink_to(bed.testbed("program", source).strip())
         (home / "bin/kubectl-midships").symlink_to(program("midships-hook"))
+        (home / "bin/midships").symlink_to(program("midships"))
 
     def use_helm(self, major: int) -> None:
         """Makes `helm` another major version."""
@@ -80,7 +83,7 @@ class Workstation:
     def run(self, command: str, directory: Path | None = None) -> subprocess.CompletedProcess[str]:
         """Runs a shell command as if it were pasted."""
         settings = [f"HOME={self.home}", f"PATH={self.home / 'bin'}:{os.defpath}", f"CHARTS={self.home / 'charts'}"]
-        shell = ["env", "-i", "-C", directory or self.home, *settings, "bash", "-o", "pipefail", "-c", command]
+        shell = ["env", "-i", "-C", directory or self.home, *settings, "bash", "-o", "pipefail", "-c", CONFIRMING + command]
         return command_result([TESTBED, "client", *shell], cwd=ROOT)
 
 

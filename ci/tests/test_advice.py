@@ -42,7 +42,7 @@ mod tests {
     const TEXT: &str = "run `helm upgrade`";
 }
 """
-        self.assertEqual(in_rust(source), {"kubectl delete", "reconcile", "helm rollback"})
+        self.assertEqual(in_rust(source), {"kubectl delete", "reconcile", "midships rollback"})
 
     def test_scripts_and_refusals_of_templates_count(self) -> None:
         self.assertEqual(in_template("# helm install\necho 'run helm upgrade'", is_script=True), {"helm upgrade"})

@@ -74,6 +74,7 @@ class FirstCommand(unittest.TestCase):
             "midships install cache redis": both,
             "midships form redis": "dev --package=midships-cli --package=midships-console",
             "kubectl-midships doctor cache": "tools --package=midships-hook",
+            "midships doctor cache": "tools --package=midships-hook",
         }.items():
             self.assertEqual(self.run_command(f"bin/{arguments}")[1], expected, arguments)
 

@@ -14,7 +14,7 @@ import { ValuesForm, useChartForm } from "./values-form.jsx";
 import { Language, useStates, useWords } from "./words.js";
 
 const colours = { refused: "error", online: "success", restart: "warning", rollout: "warning", nothing: "default" };
-const severities = { "data-loss": "error", downtime: "warning", precondition: "info" };
+const severities = { "data-loss": "error", downtime: "warning", irreversible: "warning", precondition: "info" };
 /** So long after the last letter it is asked what a change takes. */
 const PAUSE = 400;
 

@@ -321,6 +321,7 @@ const states = {
   // Risks of a values change
   "data-loss": ["Data loss", "数据丢失"],
   downtime: ["Downtime", "服务中断"],
+  irreversible: ["Point of no return", "不可回退"],
   precondition: ["Checked before the upgrade", "升级前检查"],
   // RabbitMQ nodes and queues
   running: ["running", "运行中"],

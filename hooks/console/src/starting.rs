@@ -356,7 +356,7 @@ impl<'a> OperationJobManager<'a> {
 
     async fn roll_back(&self, values: Map<String, Value>) -> Result<OperationResponse> {
         if self.operation != ManualOperation::TransferTopic {
-            let detail = "only a topic transfer can be rolled back here; to undo an upgrade, run `helm rollback`";
+            let detail = "only a topic transfer can be rolled back here; to undo an upgrade, run `midships rollback`";
             return Err(ProblemDetails::new(StatusCode::CONFLICT, detail));
         }
         let last = self.job.as_ref().and_then(requested_values);

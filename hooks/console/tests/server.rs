@@ -260,8 +260,11 @@ async fn a_preview_reports_downtime_and_data_loss_in_both_languages() {
     let user = json!({"status": {"userInfo": {"username": "operator"}}});
     let shared = shared_with(axum::Router::new().fallback(async move || Json(user))).await;
     for (storage, expected) in [
-        (json!({}), vec!["downtime"]),
-        (json!({"mode": "EmptyDir"}), vec!["data-loss", "downtime"]),
+        (json!({}), vec!["downtime", "irreversible"]),
+        (
+            json!({"mode": "EmptyDir"}),
+            vec!["data-loss", "downtime", "irreversible"],
+        ),
     ] {
         let values = |memory| {
             let server = json!({"resources": {"limits": {"memory": memory}}});

@@ -18,7 +18,7 @@ pub enum DeploymentTool {
 #[derive(Clone, Debug)]
 pub struct RemedyContext {
     deployer: DeploymentTool,
-    /// The arguments of `helm rollback` that select the applied revision.
+    /// The arguments of `midships rollback` that select the applied revision.
     applied: Option<String>,
 }
 
@@ -54,18 +54,16 @@ impl RemedyContext {
     pub(crate) fn render(&self, remedy: Remedy) -> String {
         let applied = self.applied.as_deref().unwrap_or("RELEASE REVISION");
         match (remedy, self.deployer) {
-            (Remedy::Upgrade, DeploymentTool::Helm) => "run `helm upgrade`",
+            (Remedy::Upgrade, DeploymentTool::Helm) => "run `midships upgrade`",
             (Remedy::Upgrade, _) => "sync",
-            // Tell the user to name a revision. Without one, Helm returns to the previous revision
-            // even if that has failed too.
-            (Remedy::Rollback, DeploymentTool::Helm) => {
-                "run `helm rollback` with the last good revision in `helm history`"
-            }
+            (Remedy::Rollback, DeploymentTool::Helm) => "run `midships rollback`",
             (Remedy::Rollback, _) => "revert the commit",
             // Advise a rollback to the current revision. `helm upgrade` with reused values would
             // take those of the last successful revision, and so undo a change that timed out.
             (Remedy::Reapply, DeploymentTool::Helm) => {
-                return format!("apply the current revision again with `helm rollback {applied}`");
+                return format!(
+                    "apply the current revision again with `midships rollback {applied}`"
+                );
             }
             (Remedy::Reapply, DeploymentTool::ArgoCd) => "sync again",
             (Remedy::Reapply, DeploymentTool::Flux) => "run `flux reconcile helmrelease --force`",
@@ -130,7 +128,9 @@ mod tests {
                     .of("orders", "shop", Some(2))
                     .render(remedy);
                 assert!(
-                    !text.contains("helm ") && !text.contains("--no-hooks"),
+                    !text.contains("helm ")
+                        && !text.contains("midships ")
+                        && !text.contains("--no-hooks"),
                     "{text}"
                 );
             }
@@ -142,6 +142,9 @@ mod tests {
         let text = RemedyContext::by(DeploymentTool::Helm)
             .of("orders", "shop", Some(2))
             .render(Reapply);
-        assert!(text.ends_with("`helm rollback orders 2 -n shop`"), "{text}");
+        assert!(
+            text.ends_with("`midships rollback orders 2 -n shop`"),
+            "{text}"
+        );
     }
 }

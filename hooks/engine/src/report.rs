@@ -227,6 +227,14 @@ impl fmt::Display for ProgressMessage {
     }
 }
 
+/// Numbers an attempt. A limit in the thousands only guards a step that works in batches, and would alarm the reader.
+fn attempt_of(attempt: u32, attempts: u32) -> String {
+    match attempts {
+        ..1_000 => format!("attempt {attempt} of {attempts}"),
+        _ => format!("attempt {attempt}"),
+    }
+}
+
 impl ProgressMessage {
     fn line(&self) -> String {
         match self {
@@ -289,9 +297,7 @@ impl ProgressMessage {
                 why,
                 attempt,
                 attempts,
-            } => {
-                format!("{place}: attempt {attempt} of {attempts}: {why}")
-            }
+            } => format!("{place}: {}: {why}", attempt_of(*attempt, *attempts)),
             Self::StepFault { place, why } => {
                 format!("{place}: command failed, retrying: {why}")
             }

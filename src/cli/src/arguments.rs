@@ -28,6 +28,8 @@ pub(crate) enum Command {
     Install(InstallOptions),
     /// Preview a change of a release, then make it with Helm
     Upgrade(UpgradeOptions),
+    /// Preview the return to an earlier revision, then make it with Helm
+    Rollback(RollbackOptions),
     /// Generate the Helm charts and form schemas
     Generate(GenerateOptions),
     /// Validate values files against a chart, without Helm or a cluster
@@ -96,9 +98,6 @@ pub(crate) struct InstallOptions {
     /// Values from flags.
     #[command(flatten)]
     pub flags: SetFlags,
-    /// Change the release if it exists, and keep the values that you do not set
-    #[arg(long)]
-    pub upgrade: bool,
     /// Validate the values and print what would be done, without changing anything
     #[arg(long)]
     pub dry_run: bool,
@@ -127,35 +126,17 @@ pub(crate) struct InstallOptions {
 
 const IMAGE: &str = "How the hook image reaches the nodes";
 
-/// Options of `midships upgrade`.
+/// The options that `midships upgrade` and `midships rollback` share.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Needs helm and kubectl on PATH. Values that you do not set are kept.
-
-Examples:
-  midships upgrade orders --set shards.count=4
-  midships upgrade orders -f change.yaml --dry-run -o json
-  midships upgrade orders --version 0.8.0 --registry oci://registry.example.org/midships
-
-Exit codes: 0 upgraded or accepted by --dry-run, 1 refused or failed, 2 usage error, 3 only previewed, because Argo CD, Flux or a parent \
-chart has the values, 130 interrupted"
-)]
-#[command(group = ArgGroup::new("source").args(["chart", "registry"]))]
 #[allow(
     clippy::struct_excessive_bools,
     reason = "independent command-line flags"
 )]
-pub(crate) struct UpgradeOptions {
+pub(crate) struct ApplyOptions {
     /// Helm release name
     pub release: String,
-    /// Values file, as in Helm (repeatable)
-    #[arg(short = 'f', long, value_name = "FILE", value_delimiter = ',')]
-    pub values: Vec<PathBuf>,
-    /// Values from flags.
-    #[command(flatten)]
-    pub flags: SetFlags,
-    /// Do not ask. Without a terminal, the command never asks
-    #[arg(short, long)]
+    /// Do not ask. Without a terminal, a change with downtime or data loss needs this
+    #[arg(short, long, overrides_with = "yes")]
     pub yes: bool,
     /// Stop after the preview
     #[arg(long)]
@@ -170,18 +151,76 @@ pub(crate) struct UpgradeOptions {
         requires = "dry_run"
     )]
     pub output: Format,
+    /// With --dry-run: exit with 4 if there are changes
+    #[arg(long, requires = "dry_run")]
+    pub detailed_exitcode: bool,
+    /// Also show how the Kubernetes objects change, with secrets masked
+    #[arg(long)]
+    pub diff: bool,
     /// Refuse a change that can lose data
     #[arg(long)]
     pub fail_on_data_loss: bool,
     /// Do not plan the pre-upgrade Job, and continue if a refusal is predicted. The Job still makes its own checks
     #[arg(long)]
     pub skip_plan: bool,
+    /// Take back fields that were changed outside Helm. Only server-side apply needs this
+    #[arg(long)]
+    pub force_conflicts: bool,
     /// How long Helm waits for each hook Job [default: as long as the Job may run]
     #[arg(long, value_name = "DURATION")]
     pub timeout: Option<String>,
     /// The cluster and namespace.
     #[command(flatten)]
     pub cluster: ClusterOptions,
+}
+
+/// Options of `midships rollback`.
+#[derive(Debug, Args)]
+#[command(after_help = "Needs helm and kubectl on PATH.
+
+Examples:
+  midships rollback orders
+  midships rollback orders 3 --dry-run --diff
+
+Exit codes: 0 rolled back or accepted by --dry-run, 1 refused or failed, 2 usage error, 4 changes with --detailed-exitcode, 130 interrupted")]
+pub(crate) struct RollbackOptions {
+    /// The release, and how to change it.
+    #[command(flatten)]
+    pub apply: ApplyOptions,
+    /// Helm revision [default: after a failure, the last one that worked; otherwise the one before the last change]
+    pub revision: Option<u64>,
+    /// Only apply the objects of the current revision again, without its Jobs
+    #[arg(long, requires = "revision")]
+    pub no_hooks: bool,
+}
+
+/// Options of `midships upgrade`.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Needs helm and kubectl on PATH. Values that you do not set are kept, unless you pass --reset-values.
+
+Examples:
+  midships upgrade orders --set shards.count=4
+  midships upgrade orders -f values.yaml --reset-values --dry-run --detailed-exitcode
+  midships upgrade orders --version 0.8.0 --registry oci://registry.example.org/midships
+
+Exit codes: 0 upgraded or accepted by --dry-run, 1 refused or failed, 2 usage error, 3 only previewed, because Argo CD, Flux or a parent \
+chart has the values, 4 changes with --detailed-exitcode, 130 interrupted"
+)]
+#[command(group = ArgGroup::new("source").args(["chart", "registry"]))]
+pub(crate) struct UpgradeOptions {
+    /// Values file, as in Helm (repeatable)
+    #[arg(short = 'f', long, value_name = "FILE", value_delimiter = ',')]
+    pub values: Vec<PathBuf>,
+    /// Values from flags.
+    #[command(flatten)]
+    pub flags: SetFlags,
+    /// Drop the stored values, so that the release has only those of this command
+    #[arg(long)]
+    pub reset_values: bool,
+    /// The release, and how to change it.
+    #[command(flatten)]
+    pub apply: ApplyOptions,
     /// Move to this chart: a directory, an archive or a Helm chart reference [default: the chart stored with the release]
     #[arg(long, value_name = "REFERENCE", help_heading = OTHER_CHART)]
     pub chart: Option<String>,

@@ -129,3 +129,13 @@ fn every_namespace_and_the_release_of_upgrade_are_completed() {
         assert_eq!(query(line), None, "{line}");
     }
 }
+
+#[test]
+fn the_help_lists_the_commands_of_both_programs_once() {
+    let help = command_line().render_help().to_string();
+    let program = command_line();
+    let own = program.get_subcommands().map(Command::get_name);
+    for name in own.chain(["doctor", "cli", "backup"]) {
+        assert_eq!(help.matches(&format!("\n  {name} ")).count(), 1, "{name}");
+    }
+}

@@ -1,7 +1,7 @@
 //! The `midships` command-line tool, which installs, generates, validates, packages and publishes the charts.
 //!
 //! Most commands are thin wrappers around the `midships_generate`, `midships_publish`, `midships_import` and `midships_post_render` crates.
-//! `install` and `upgrade` also run Helm and kubectl.
+//! `install`, `upgrade` and `rollback` also run Helm and kubectl. The commands of `kubectl midships` are passed on to that program.
 //!
 //! Start with `arguments::Command`, which declares the subcommands and their help, and then read the subcommand's module in `commands`. Its
 //! `run` function writes through a `Printer`, and returns a `CommandOutcome` or a `commands::Error`. `main` maps those to exit codes:
@@ -10,6 +10,7 @@
 //! - 1: refused input, differences found, or another failure such as a failed push
 //! - 2: a usage error, or values that could not be checked
 //! - 3: `upgrade` has only previewed a change, which must be made elsewhere
+//! - 4: a dry run with `--detailed-exitcode` has found changes
 //! - 130: interrupted
 
 mod arguments;
@@ -28,22 +29,25 @@ use clap::{Arg, ArgAction, CommandFactory, FromArgMatches};
 use crate::arguments::{Arguments, Command};
 use crate::commands::{
     CommandOutcome, change, check, completions, form, generate, image, import, index, install,
-    offering, package, post_render, publish, upgrade,
+    offering, package, post_render, publish, sibling, upgrade,
 };
 use crate::printer::Printer;
 
 /// The command line, with `--yes` for each command that never asks. It has no effect there, but scripts can pass it to every command.
 fn command_line() -> clap::Command {
-    Arguments::command().mut_subcommands(|command| {
-        if command
-            .get_arguments()
-            .any(|it| it.get_long() == Some("yes"))
-        {
-            return command;
-        }
-        let flag = Arg::new("yes").long("yes").short('y');
-        command.arg(flag.action(ArgAction::SetTrue).hide(true))
-    })
+    let help = midships_model::commands::help_template(|_| true);
+    Arguments::command()
+        .help_template(help)
+        .mut_subcommands(|command| {
+            if command
+                .get_arguments()
+                .any(|it| it.get_long() == Some("yes"))
+            {
+                return command;
+            }
+            let flag = Arg::new("yes").long("yes").short('y');
+            command.arg(flag.action(ArgAction::SetTrue).hide(true))
+        })
 }
 
 fn main() -> ExitCode {
@@ -52,7 +56,11 @@ fn main() -> ExitCode {
     let mut output = io::stdout().lock();
     let mut notes = io::stderr();
     let mut printer = Printer::new(&mut output, &mut notes);
-    if let [_, request, line] = &std::env::args_os().collect::<Vec<_>>()[..]
+    let words: Vec<_> = std::env::args_os().skip(1).collect();
+    if sibling::is_for_plugin(&words) {
+        return exit_code(sibling::run_plugin(&words), ExitCode::FAILURE, &mut printer);
+    }
+    if let [request, line] = &words[..]
         && request == completions::NAMES_REQUEST
     {
         let names = completions::names(command_line(), &line.to_string_lossy());
@@ -65,6 +73,7 @@ fn main() -> ExitCode {
     let result = match &arguments.command {
         Command::Install(options) => install::run(options, &mut printer),
         Command::Upgrade(options) => upgrade::run(options, &mut printer),
+        Command::Rollback(options) => upgrade::roll_back(options, &mut printer),
         Command::Generate(options) => generate::run(options, &mut printer),
         Command::Check(options) => check::run(options, &mut printer),
         Command::Change(options) => change::run(options, &mut printer),
@@ -81,24 +90,33 @@ fn main() -> ExitCode {
         Command::Index(options) => index::run(options, &mut printer),
         Command::Completions(options) => completions::run(options, &mut printer),
     };
+    let failure = match arguments.command {
+        // Scripts must be able to distinguish invalid values (1) from a check that could not run (2).
+        Command::Check(_) | Command::Change(_) | Command::Import(_) | Command::Offering(_) => {
+            ExitCode::from(2)
+        }
+        _ => ExitCode::FAILURE,
+    };
+    exit_code(result, failure, &mut printer)
+}
+
+fn exit_code(
+    result: Result<CommandOutcome, commands::Error>,
+    failure: ExitCode,
+    printer: &mut Printer<'_>,
+) -> ExitCode {
     match result {
         Ok(CommandOutcome::Done) => ExitCode::SUCCESS,
         Ok(CommandOutcome::Refused) => ExitCode::FAILURE,
         Ok(CommandOutcome::OnlyPreviewed) => ExitCode::from(3),
+        Ok(CommandOutcome::HasChanges) => ExitCode::from(4),
         Err(error @ commands::Error::Interrupted { .. }) => {
             printer.note(error);
             ExitCode::from(130)
         }
         Err(error) => {
             printer.note(format_args!("error: {error}"));
-            match arguments.command {
-                // Scripts must be able to distinguish invalid values (1) from a check that could not run (2).
-                Command::Check(_)
-                | Command::Change(_)
-                | Command::Import(_)
-                | Command::Offering(_) => ExitCode::from(2),
-                _ => ExitCode::FAILURE,
-            }
+            failure
         }
     }
 }

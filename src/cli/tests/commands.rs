@@ -331,7 +331,8 @@ fn change_tells_what_each_changed_field_takes() {
     output: brokers.groups: 3 -> 2
     output:     Scale-out copies topics to the new groups (add_brokers). Scale-in drains groups, then removes them (remove_brokers). The pre-upgrade Job can refuse it.
     output: brokers.image.tag: "5.4.0" -> "5.5.0"
-    output:     Restarts the affected pods one at a time, closing their client connections.
+    output:     Restarts the affected pods one at a time, closing their client connections. Limits a rollback.
+    output: POINT OF NO RETURN (brokers.image.tag): This cannot be rolled back. Take a backup first. The way back: RocketMQ cannot be downgraded once the newer version has run, because the older one may not read its data.
     output: PRECONDITION (brokers.groups): Unread and dead-letter messages block the scale-in. Consumed messages on the removed groups can no longer be replayed.
     output: the upgrade runs change_name_servers, remove_brokers; pass --timeout 64m to Helm
     notes: error: 1 of 4 changes would be refused

@@ -218,7 +218,7 @@ fn refuses_releases_that_no_flag_may_change(laptop: &Laptop) {
             "redis-0.3.0",
             "pending-upgrade",
             &ours,
-            "kubectl midships unlock cache -n shop",
+            "`midships unlock cache -n shop",
         ),
     ] {
         laptop.write(
@@ -226,7 +226,7 @@ fn refuses_releases_that_no_flag_may_change(laptop: &Laptop) {
             json!([{"revision": 1, "chart": chart, "status": status}]).to_string(),
         );
         laptop.write("values", values.to_string());
-        laptop.refuses("install cache redis --upgrade", phrase);
+        laptop.refuses("install cache redis", phrase);
     }
     fs::remove_file(laptop.0.path().join("history")).unwrap();
 }

@@ -43,7 +43,7 @@ pub struct UpgradeChanges {
     pub operations: Vec<String>,
     /// Recommended Helm timeout in seconds, an upper estimate. Null if no operation runs.
     pub timeout_seconds: Option<u32>,
-    /// Data loss, downtime and preconditions of the upgrade, in that order.
+    /// Data loss, downtime, points of no return and preconditions of the upgrade, in that order.
     pub risks: Vec<UpgradeRisk>,
 }
 
@@ -93,7 +93,9 @@ pub(crate) fn between(target: &ValidationTarget<'_>, old: &str, new: &str) -> Ch
         return ChangePreview::Refused(UpgradeSide::New, findings);
     }
     let (old, new) = (&sides[0], &sides[1]);
-    let UpgradeAssessment { changes, risks } = target.assess(target, old, new);
+    let mut assessment = target.assess(target, old, new);
+    assessment.add_points_of_no_return(&target.assess(target, new, old));
+    let UpgradeAssessment { changes, risks } = assessment;
     let mut operations = Vec::new();
     for change in &changes {
         if let ChangeEffect::Operation(name) = &change.effect

@@ -202,6 +202,11 @@ const PLACEMENTS: &[(&str, &str, &str)] = &[
         "Warning",
         "would end the YAML scalar",
     ),
+    (
+        "a: \"Call {{ .Values.note | quote }} first\"",
+        "Error",
+        "would end the YAML scalar",
+    ),
     ("kind: Widget\ndata:\n  a: {{ .Values.count }}", "", ""),
     ("a: echo {{ .Values.team | quote }}", "Warning", QUOTES),
     ("a: |\n  team-{{ .Values.team | quote }}", "Warning", QUOTES),

@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::live_setting::LiveSetting;
+
 /// The environment variable with which a reader asks for results.
 pub const VARIABLE: &str = "MIDSHIPS_RESULTS";
 
@@ -13,6 +15,8 @@ pub enum JobResult {
     Problem(String),
     /// A run would first finish or roll back an earlier plan.
     UnfinishedPlan,
+    /// The settings in which the servers differ from both the applied and the planned values.
+    LiveSettings(Vec<LiveSetting>),
     /// The ID of a new backup.
     CreatedBackup(String),
 }

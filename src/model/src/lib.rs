@@ -52,6 +52,7 @@
 pub mod backup;
 pub mod change;
 pub mod charts;
+pub mod commands;
 pub mod condition;
 mod definition;
 #[cfg(test)]
@@ -63,6 +64,7 @@ pub mod fields;
 mod in_place_tests;
 pub mod input;
 pub mod job_result;
+pub mod live_setting;
 pub mod midships_console;
 pub mod model;
 pub mod monitoring;

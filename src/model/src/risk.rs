@@ -1,7 +1,7 @@
 //! Downtime and data loss of an upgrade, as far as the old and new values reveal them.
 
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::change::{ChangeEffect, FieldChange, words};
 use crate::description::is_within;
@@ -10,13 +10,17 @@ use crate::description::is_within;
 pub(crate) type Text<'a> = (&'a str, &'a str);
 
 /// The kind of a risk, most severe first.
-#[derive(Clone, Copy, Debug, Eq, JsonSchema, Ord, PartialEq, PartialOrd, Serialize)]
+#[derive(
+    Clone, Copy, Debug, Deserialize, Eq, JsonSchema, Ord, PartialEq, PartialOrd, Serialize,
+)]
 #[serde(rename_all = "kebab-case")]
 pub enum RiskKind {
     /// Data is lost or can be lost.
     DataLoss,
     /// Some or all client requests fail.
     Downtime,
+    /// A rollback cannot undo the change, or can be refused.
+    Irreversible,
     /// The pre-upgrade Job checks the running release and can refuse the upgrade.
     Precondition,
 }
@@ -61,6 +65,42 @@ impl UpgradeAssessment {
         }
         assessment.risks.sort_by_key(|risk| risk.kind);
         assessment
+    }
+
+    /// Adds the points of no return, given the assessment of the opposite change. They thus follow from the rules that refuse it.
+    pub fn add_points_of_no_return(&mut self, rollback: &Self) {
+        let refused = (rollback.changes.iter()).filter(|it| it.effect == ChangeEffect::Refused);
+        for change in refused {
+            let backup = if change.path == "version" || change.path.ends_with(".image.tag") {
+                (" Take a backup first.", "请先备份。")
+            } else {
+                ("", "")
+            };
+            let (english, chinese) = (
+                format!(
+                    "This cannot be rolled back.{} The way back: {}",
+                    backup.0, change.text
+                ),
+                format!("此更改无法回滚。{}反向更改：{}", backup.1, change.text_zh),
+            );
+            self.warn(
+                RiskKind::Irreversible,
+                &[&change.path],
+                (&english, &chinese),
+            );
+        }
+        for risk in &rollback.risks {
+            if risk.kind == RiskKind::Precondition
+                && self.risks.iter().all(|it| it.text != risk.text)
+            {
+                let (english, chinese) = (
+                    format!("A rollback can be refused. The way back: {}", risk.text),
+                    format!("回滚可能被拒绝。反向更改：{}", risk.text_zh),
+                );
+                self.warn(RiskKind::Irreversible, &risk.paths, (&english, &chinese));
+            }
+        }
+        self.risks.sort_by_key(|risk| risk.kind);
     }
 
     /// The paths of the changed fields that restart pods, except for the fields within `group`.
@@ -121,6 +161,7 @@ impl UpgradeAssessment {
         let summary = match kind {
             RiskKind::DataLoss => (" Risk of data loss.", "有数据丢失风险。"),
             RiskKind::Downtime => (" Causes downtime.", "会造成服务中断。"),
+            RiskKind::Irreversible => (" Limits a rollback.", "会限制回滚。"),
             RiskKind::Precondition => (
                 " The pre-upgrade Job can refuse it.",
                 "可能被升级前 Job 拒绝。",

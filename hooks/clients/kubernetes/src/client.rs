@@ -129,7 +129,11 @@ impl Client {
     }
 
     fn with_default_namespace(api: kube::Client, namespace: Option<&str>) -> Self {
-        let namespace = namespace.unwrap_or(api.default_namespace()).to_owned();
+        let selected = ContextSelection::current().namespace;
+        let namespace = namespace
+            .or(selected.as_deref())
+            .unwrap_or(api.default_namespace())
+            .to_owned();
         Self { api, namespace }
     }
 

@@ -16,6 +16,8 @@ pub struct ContextSelection {
     pub kubeconfig: Option<PathBuf>,
     /// The context to use instead of the current one.
     pub context: Option<String>,
+    /// The namespace to use instead of the context's, unless a command names one.
+    pub namespace: Option<String>,
     /// Whether the user has confirmed that this machine's route to pod IPs leads to the selected cluster.
     pub trusts_pod_ips: bool,
 }

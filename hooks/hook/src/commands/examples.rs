@@ -13,6 +13,7 @@ status orders
 operations orders -o json
 watch orders
 report orders --out report.tar.gz
+cli orders -- get cart:42
 restart orders
 switchover orders --to orders-redis-1
 rebalance events

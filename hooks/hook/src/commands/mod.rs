@@ -1,6 +1,7 @@
 //! The command line, and the commands that belong to no family.
 
 mod actions;
+mod cli;
 mod completion;
 #[cfg(test)]
 mod completion_tests;
@@ -10,7 +11,6 @@ mod convention_tests;
 mod count_nodes;
 mod doctor;
 mod examples;
-mod help;
 mod logs;
 mod make_password;
 mod names;
@@ -59,7 +59,7 @@ struct Arguments {
     /// If port-forwarding fails, send credentials to pod IPs even if they cannot be verified to belong to the cluster
     #[arg(long, global = true, help_heading = CLUSTER)]
     trust_pod_ips: bool,
-    /// Namespace of the release [default: from the current kubeconfig context]
+    /// Namespace of the release [default: `HELM_NAMESPACE`, or that of the kubeconfig context]
     // Subcommands declare this flag too. Here it allows the position before the subcommand, as kubectl does.
     #[arg(long, short, global = true, value_name = "NAMESPACE", help_heading = CLUSTER)]
     namespace: Option<String>,
@@ -94,6 +94,8 @@ enum TopLevelCommand {
     Doctor(doctor::DoctorArguments),
     #[command(flatten)]
     Request(actions::ActionCommand),
+    /// Open the server's own client, logged in: redis-cli on the master, rabbitmqctl or mqadmin.
+    Cli(cli::CliArguments),
     /// List the running and past operations of each release.
     Operations(releases::ReleaseSelection),
     /// Show a release's topology: roles, replication links, lag and slots.
@@ -148,12 +150,19 @@ enum TopLevelCommand {
 
 /// The complete command line: the shared subcommands, then those of each family.
 fn command_line() -> Command {
-    let command = help::grouped(accept_yes(families::add_commands(Arguments::command())));
-    if is_started_as("kubectl-midships") {
-        examples::add_to_help(command, "kubectl midships").bin_name("kubectl midships")
-    } else {
-        examples::add_to_help(command, "midships-hook")
-    }
+    let command = accept_yes(families::add_commands(Arguments::command()));
+    let help = midships_model::commands::help_template(|name| {
+        command
+            .find_subcommand(name)
+            .is_some_and(|it| !it.is_hide_set())
+    });
+    let names = [
+        ("kubectl-midships", "kubectl midships"),
+        ("midships", "midships"),
+    ];
+    let name = names.into_iter().find(|(file, _)| is_started_as(file));
+    let name = name.map_or("midships-hook", |(_, name)| name);
+    examples::add_to_help(command.help_template(help), name).bin_name(name)
 }
 
 /// Adds `--yes`, without any effect, to each command that never asks. Scripts can then pass it to every command.
@@ -204,7 +213,13 @@ pub(crate) fn dispatch() -> Result<Exit, clap::Error> {
         let message = "this command works on one cluster; pass --context once";
         return Err(command_line().error(clap::error::ErrorKind::TooManyValues, message));
     }
-    selection.context = contexts.first().cloned();
+    // `midships upgrade` follows Helm's variables, and must mean the same release.
+    let variable = |name| std::env::var(name).ok().filter(|it| !it.is_empty());
+    selection.context = contexts
+        .first()
+        .cloned()
+        .or_else(|| variable("HELM_KUBECONTEXT"));
+    selection.namespace = variable("HELM_NAMESPACE");
     selection.kubeconfig = matches.get_one("kubeconfig").cloned();
     selection.trusts_pod_ips = matches.get_flag("trust_pod_ips");
     selection.make_current();
@@ -231,6 +246,7 @@ pub(crate) fn dispatch() -> Result<Exit, clap::Error> {
         TopLevelCommand::Releases(arguments) => releases::list(&arguments, &contexts),
         TopLevelCommand::Doctor(arguments) => doctor::doctor(&arguments, &contexts),
         TopLevelCommand::Request(request) => actions::run(&request),
+        TopLevelCommand::Cli(arguments) => cli::open(&arguments),
         TopLevelCommand::Operations(arguments) => releases::operations(&arguments, &contexts),
         TopLevelCommand::Topology(arguments) => releases::topology(&arguments),
         TopLevelCommand::Status(arguments) => status::status(&arguments),

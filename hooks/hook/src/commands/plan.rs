@@ -1,13 +1,24 @@
 //! `plan`: prints what `run` would do.
 
+use std::collections::BTreeSet;
+
+use k8s_openapi::api::core::v1::{ConfigMap, Pod};
+use midships_client_kubernetes::objects::CLUSTER_LABEL;
+use midships_model::job_result::JobResult;
+use midships_model::live_setting::LiveSetting;
+use midships_questions_releases::memory_limits::LoweredLimit;
+
 use crate::families;
-use crate::families::registration::{OperationScope, RunContext};
-use crate::input::arguments::{JobInput, Phase};
+use crate::families::registration::{OperationScope, Release, RunContext};
+use crate::input::arguments::{JobInput, Phase, SecretMounts};
 use crate::input::desired::DesiredFile;
 use crate::kubernetes::admission;
+use crate::kubernetes::connection::with_client;
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
+use crate::output::log;
+use crate::run::settled::{self, SettledSettings};
 
 /// Prints the plans of one phase, or of both upgrade phases, and changes nothing.
 pub(crate) fn plan(phase: Option<Phase>, source: &JobInput) -> Exit {
@@ -32,6 +43,8 @@ fn preview(
             return Err(refusal);
         }
     }
+    // Without a comparison, a reader says that there was none.
+    let unchanged = compare_servers(&file, release.as_ref(), access).unwrap_or_default();
     let session = release.connect(&RunContext {
         clock,
         access,
@@ -41,11 +54,62 @@ fn preview(
         skips_restarts: false,
         has_deleted_claim: false,
         memory_limit: None,
-        given_up: Some(&std::collections::BTreeSet::new()),
+        given_up: Some(&BTreeSet::new()),
+        unchanged_settings: &unchanged,
     })?;
     Ok(session.plan(
         phase
             .as_ref()
             .map_or(&[Phase::Before, Phase::After], std::slice::from_ref),
     ))
+}
+
+/// Reports the settings in which the servers differ from both the applied and the new values. Returns the guarded settings whose values
+/// are unchanged.
+fn compare_servers(
+    file: &DesiredFile,
+    release: &dyn Release,
+    access: &SecretMounts,
+) -> Option<BTreeSet<String>> {
+    let name = &families::cluster(file)?.full_name;
+    let (applied, lease, pods) = with_client(&file.desired.namespace, async |client| {
+        let [applied, lease] = ["after", "operations"].map(|suffix| format!("{name}-{suffix}"));
+        let selector = format!("{CLUSTER_LABEL}={name}");
+        Ok(futures::try_join!(
+            client.resources::<ConfigMap>().get(&applied),
+            client.resources::<ConfigMap>().get(&lease),
+            client.resources::<Pod>().list(&selector)
+        )?)
+    })
+    .ok()?;
+    let applied = DesiredFile::applied(name, &applied.data?).ok()??;
+    let (running, marks) = (
+        families::release(&applied).ok()?,
+        lease.data.unwrap_or_default(),
+    );
+    let mark = marks.get(settled::MARK).map(String::as_str);
+    let unchanged = SettledSettings::read(mark, &running.guarded_settings())
+        .unchanged(&release.guarded_settings());
+    if !log::has_reader() {
+        return Some(unchanged);
+    }
+    let mut own_access = access.clone();
+    own_access.tls.take_if(|_| !applied.has_tls());
+    let limit = |file: &DesiredFile| LoweredLimit::lowest(file.values(), pods.iter());
+    let mut settings = running.live_settings(&own_access, limit(&applied));
+    // The servers cannot be reached with new TLS settings before they have restarted.
+    if !settings.is_empty() && applied.has_tls() == file.has_tls() {
+        let known: BTreeSet<_> = settings.into_iter().map(|it| (it.pod, it.name)).collect();
+        settings = release.live_settings(
+            access,
+            limit(&applied).filter(|it| Some(*it) == limit(file)),
+        );
+        settings.retain(|it| known.contains(&(it.pod.clone(), it.name.clone())));
+    }
+    let settings = settings.into_iter().map(|it| LiveSetting {
+        is_kept: it.is_kept && unchanged.contains(&it.name),
+        ..it
+    });
+    log::result(&JobResult::LiveSettings(settings.collect()));
+    Some(unchanged)
 }

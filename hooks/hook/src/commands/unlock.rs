@@ -57,6 +57,9 @@ impl From<Error> for UnlockError {
     }
 }
 
+/// The way out where this command cannot help. `midships rollback` refuses a pending release.
+const ROLL_BACK: &str = "run `helm rollback` with the last good revision in `helm history`; Helm 3 and 4 allow that on a pending release";
+
 /// Marks a release as failed if a killed Helm client has left it pending.
 pub(crate) fn unlock(arguments: &UnlockArguments) -> Exit {
     run_command(async {
@@ -114,7 +117,7 @@ async fn try_unlock(arguments: &UnlockArguments) -> Result<String, UnlockError> 
     }
     marked?;
     let next = if revision.status == "pending-install" {
-        "repeat the install with `helm upgrade --install`".to_owned()
+        format!("to repeat the install, {Upgrade}")
     } else {
         format!("{Upgrade}, or {Rollback}")
     };
@@ -137,7 +140,7 @@ async fn take_all(
             format!("release {}", revision.release),
             "no journal found, so this is not a release of a midships chart with hook Jobs"
                 .to_owned(),
-            &format!("{Rollback}; Helm 3 and 4 allow that on a pending release"),
+            ROLL_BACK,
         ));
     }
     refuse_while_a_job_runs(client, found).await?;
@@ -314,7 +317,7 @@ fn store_error(object: &str, fault: &StoreFault) -> UnlockError {
         StoreFault::Missing { object } => refused(
             object.clone(),
             "not found, so a running operation cannot be ruled out".to_owned(),
-            &format!("{Rollback}; Helm 3 and 4 allow that on a pending release"),
+            ROLL_BACK,
         ),
         StoreFault::Unanswered { .. } | StoreFault::Interrupted(_) => {
             UnlockError::Crash(unread(object, fault))

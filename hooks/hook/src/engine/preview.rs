@@ -43,6 +43,8 @@ where
         log::result(&JobResult::UnfinishedPlan);
     }
     let (mut exit, patience) = (Exit::Done, admission::limit().unwrap_or_default());
+    // An operation can be in the list twice, and has the same plan until something runs.
+    let mut printed = std::collections::BTreeSet::new();
     for operation in operations {
         let mut planning = runner::plan_once(world, operation.as_ref())?;
         // Planning can discover servers, such as a transfer's brokers, whose network policies do
@@ -58,10 +60,12 @@ where
             PlanningOutcome::Refused(problem) if log::has_reader() => {
                 log::result(&JobResult::Problem(format_problem(problem)));
             }
-            _ => log::say(&format!(
-                "{name} ({phase}): {}",
-                describe_planning(&planning)
-            )),
+            _ => {
+                let text = format!("{name} ({phase}): {}", describe_planning(&planning));
+                if printed.insert(text.clone()) || !log::has_reader() {
+                    log::say(&text);
+                }
+            }
         }
         if matches!(planning, PlanningOutcome::Refused(_)) {
             exit = Exit::Refused;

@@ -1,6 +1,6 @@
 //! The interface of a product family: its charts, its credentials Secret and its subcommands.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::rc::Rc;
 
@@ -10,11 +10,13 @@ use midships_actions::checks::RESTARTS;
 use midships_client_kubernetes::JournalAndLeaseStore;
 use midships_engine::step::{Problem, Step};
 use midships_model::change::FieldChange;
+use midships_model::live_setting::LiveSetting;
 use midships_model::model::ChartValues;
 use midships_model::view::ReleaseValues;
 use midships_operations_guards::DeclaredStatefulSet;
 use midships_operations_members::MemberRequest;
 use midships_operations_redis::readiness::RESTORE_READINESS;
+use midships_questions_releases::memory_limits::LoweredLimit;
 use midships_risks::deleted_files;
 use midships_risks::stop_risk::StopRisk;
 use serde_json::Value;
@@ -158,10 +160,12 @@ pub(crate) struct RunContext<'a> {
     /// purpose.
     pub has_deleted_claim: bool,
     /// The actual memory limit of the servers' pods, if it is lower than the limit in the values.
-    pub memory_limit: Option<midships_questions_releases::memory_limits::LoweredLimit>,
+    pub memory_limit: Option<LoweredLimit>,
     /// The pods whose data the user has agreed to lose: those that were down when a `discard…`
     /// field was turned on. `None` if no such field allows more than a scale-in.
-    pub given_up: Option<&'a std::collections::BTreeSet<String>>,
+    pub given_up: Option<&'a BTreeSet<String>>,
+    /// The guarded settings whose values are unchanged. The operations leave a change by hand to one of them if it protects data.
+    pub unchanged_settings: &'a BTreeSet<String>,
 }
 
 /// Which of a family's operations a run includes.
@@ -302,6 +306,20 @@ pub(crate) trait Release {
         _access: &SecretMounts,
     ) -> Result<RollbackLeftovers, Failure> {
         Ok(RollbackLeftovers::default())
+    }
+
+    /// The settings whose reset can delete data, by name, with their values.
+    fn guarded_settings(&self) -> BTreeMap<String, String> {
+        BTreeMap::new()
+    }
+
+    /// The settings in which the responding servers differ from the values. `is_kept` says only that a setting protects data.
+    fn live_settings(
+        &self,
+        _access: &SecretMounts,
+        _limit: Option<LoweredLimit>,
+    ) -> Vec<LiveSetting> {
+        Vec::new()
     }
 
     /// Whether the operations derive settings from [`RunContext::memory_limit`].

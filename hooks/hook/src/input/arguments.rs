@@ -31,7 +31,7 @@ pub(crate) struct ReleaseArguments {
     /// Helm release name
     #[arg(value_name = "RELEASE")]
     pub release: String,
-    /// Namespace of the release [default: from the current kubeconfig context]
+    /// Namespace of the release [default: `HELM_NAMESPACE`, or that of the kubeconfig context]
     #[arg(long, short, value_name = "NAMESPACE")]
     pub namespace: Option<String>,
 }

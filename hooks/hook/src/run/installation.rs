@@ -382,7 +382,7 @@ impl InstalledRelease {
         } = &self.rollout.desired;
         Some(format!(
             "this upgrade returns to the values from before revision {applied} and undoes its change: {}. Helm reuses the values of the last \
-             successful revision. To keep the change, run `helm rollback {release} {applied} -n {namespace}`",
+             successful revision. To keep the change, run `midships rollback {release} {applied} -n {namespace}`",
             changes.join(", ")
         ))
     }
@@ -446,7 +446,7 @@ impl InstalledRelease {
         };
         Some(format!(
             "a failed rollback leaves the release pending-rollback, which blocks upgrades. In that case run \
-             `helm rollback {release} {revision} -n {namespace}` ({which}) or `kubectl midships unlock {release} -n {namespace}`"
+             `helm rollback {release} {revision} -n {namespace}` ({which}) or `midships unlock {release} -n {namespace}`"
         ))
     }
 }

@@ -1,6 +1,7 @@
 //! The state of one run of a hook Job, which is read at its start and shared by all its stages.
 
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use midships_client_kubernetes::{Error, Reason, degradation};
@@ -10,6 +11,7 @@ use midships_operations_guards::HelmRollout;
 use super::consent::{DataLossConsent, DataLossConsentInputs};
 use super::environment::Environment;
 use super::installation::InstalledRelease;
+use super::settled::{self, SettledSettings};
 use super::triggers::{ReleaseState, StageSelector};
 use crate::engine::execution::PhaseExecution;
 use crate::engine::succession::JobTrigger;
@@ -32,6 +34,8 @@ pub(crate) struct JobRun<'a, E> {
     /// Absent for a release without servers, whose stages do not use it.
     pub installation: Option<InstalledRelease>,
     pub consent: DataLossConsent,
+    /// The guarded settings whose values have not changed since a Job applied them.
+    pub unchanged_settings: BTreeSet<String>,
     /// The pods whose volumes this run has discarded and not refilled yet.
     pub rebuilt: RefCell<Vec<String>>,
 }
@@ -69,6 +73,7 @@ impl<'a, E: Environment> JobRun<'a, E> {
             file,
             installation: None,
             consent: DataLossConsent::default(),
+            unchanged_settings: BTreeSet::new(),
             rebuilt: RefCell::default(),
         };
         let Some(mut desired) = families::cluster(&run.file).filter(|_| phase != Phase::Delete)
@@ -112,8 +117,25 @@ impl<'a, E: Environment> JobRun<'a, E> {
         for (key, mark) in &run.consent.marks {
             env.set_mark(key, mark);
         }
+        run.settle(&installation);
         run.installation = Some(installation);
         Ok(run)
+    }
+
+    /// Finds the guarded settings whose values are unchanged, and forgets those that the applied values have changed.
+    fn settle(&mut self, installation: &InstalledRelease) {
+        let wanted = self.release.guarded_settings();
+        let applied = installation.rollout.applied_desired().and_then(|desired| {
+            let mut file = self.file.clone();
+            file.desired = desired.clone();
+            Some(self.env.release(&file).ok()?.guarded_settings())
+        });
+        let mark = self.env.mark(settled::MARK);
+        let settled = SettledSettings::read(mark.as_deref(), applied.as_ref().unwrap_or(&wanted));
+        if mark.is_some() || !wanted.is_empty() {
+            self.env.set_mark(settled::MARK, &settled.mark());
+        }
+        self.unchanged_settings = settled.unchanged(&wanted);
     }
 
     /// Collects the facts that select the stages of this run.

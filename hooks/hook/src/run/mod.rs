@@ -9,6 +9,7 @@ mod environment;
 mod installation;
 mod job;
 mod runtime;
+pub(crate) mod settled;
 #[cfg(test)]
 mod simulation;
 mod stages;

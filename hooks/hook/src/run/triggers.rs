@@ -27,6 +27,7 @@ pub(crate) enum Stage {
     AwaitStop,
     CheckCredentials,
     CheckDeferrable,
+    CheckLiveSettings,
     CheckNew,
     CheckRendering,
     CheckReplacements,
@@ -52,6 +53,7 @@ pub(crate) enum Stage {
     RecordCounts,
     RecordInSync,
     RecordReconciled,
+    RecordSettings,
     RecordSuccess,
     RecoverControllers,
     Refill,
@@ -102,6 +104,7 @@ const PRE_UPGRADE: &[Stage] = &[
     CheckCredentials,
     ConnectionSecret(ConnectionSecretPhase::Checking),
     Preflight,
+    CheckLiveSettings,
     CheckZones,
     CheckReplacements,
     CheckVolumes,
@@ -127,6 +130,7 @@ const PRE_UPGRADE_WITHOUT_SECRET: &[Stage] = &[
     Guards(Guard::Protect),
     CheckRendering,
     CheckDeferrable,
+    CheckLiveSettings,
     CheckStopRisks,
     AnnounceReturn,
     Guards(Guard::Prepare),
@@ -151,6 +155,7 @@ const POST_UPGRADE: &[Stage] = &[
     SaveData,
     Operate,
     UseConsent,
+    RecordSettings,
     Guards(Guard::Label),
     ReplaceVolumes,
     CheckVolumes,
@@ -177,6 +182,7 @@ const PRE_STOP: &[Stage] = &[
     CheckCredentials,
     CheckVolumes,
     RequireNoPlan,
+    CheckLiveSettings,
     CheckStart,
     CheckStopRisks,
     RecordCounts,
@@ -288,7 +294,11 @@ impl StageSelector {
             (.., Some(Action::Rebuild)) => REBUILD,
             (.., Some(Action::RecoverControllers)) => RECOVER_CONTROLLERS,
             (.., Some(Action::Restart)) => {
-                return [&[RequireNoPlan], POST_UPGRADE].concat();
+                return [&[RequireNoPlan, CheckLiveSettings], POST_UPGRADE].concat();
+            }
+            // An action can be refused, whereas a refusal after an apply would leave the upgrade half done.
+            (_, Phase::After, Some(Action::Reconcile)) => {
+                return [&[CheckLiveSettings], POST_UPGRADE].concat();
             }
             (ReleaseState::New, ..) => PRE_INSTALL,
             (ReleaseState::Stopped, Phase::Before, _) => PRE_UPGRADE_STOPPED,

@@ -1,5 +1,7 @@
 //! The desired state of a release.
 
+use std::collections::BTreeSet;
+
 use midships_engine::journal::hash;
 use midships_model::rabbitmq::{self, Values};
 use serde_json::json;
@@ -13,6 +15,8 @@ pub struct DesiredRelease {
     pub names: NodeNames,
     /// The release's Helm values.
     pub values: Values,
+    /// The policies whose values have not changed since a Job applied them. Another live state was therefore made by hand.
+    pub unchanged_settings: BTreeSet<String>,
     pub(crate) revision: Option<u64>,
     pub(crate) template: Option<String>,
     pub(crate) cookie: String,
@@ -39,6 +43,7 @@ impl DesiredRelease {
                 ),
             },
             values: values.clone(),
+            unchanged_settings: BTreeSet::new(),
             revision,
             template: templates.get("server").cloned(),
             cookie,

@@ -177,7 +177,7 @@ impl FormationInputs<'_> {
         if self.is_listed() {
             return hold(
                 "[awaits-data] this node has lost its data but is still a cluster member; \
-                 run `helm upgrade` or enable selfHealing to replace it",
+                 run `midships upgrade` or enable selfHealing to replace it",
             );
         }
         if self.is_barred() {
@@ -194,7 +194,7 @@ impl FormationInputs<'_> {
             if peer.cookie != self.own.secret_cookie {
                 return hold(
                     "the cookie in the Secret differs from the cluster's; \
-                     restore it, or run `helm upgrade` with cookie.allowRotation=true",
+                     restore it, or run `midships upgrade` with cookie.allowRotation=true",
                 );
             }
             return initialize(MembershipState::Joining, &peer.record.cluster, members);

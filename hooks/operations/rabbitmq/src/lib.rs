@@ -16,6 +16,7 @@ mod dead_letters;
 mod desired;
 pub mod formation;
 pub mod health;
+pub mod live_settings;
 mod names;
 pub mod new_cluster;
 mod plans;

@@ -10,6 +10,7 @@ use midships_operations_workloads::reset::changed_storage_field;
 use crate::compatibility;
 use crate::desired::{Server, Shard};
 use crate::fitting::{self, MEBIBYTE};
+use crate::live_settings::is_kept;
 use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::spelling;
@@ -124,7 +125,8 @@ fn memory(
         used.div_ceil(MEBIBYTE)
     );
     let maxmemory = u64::try_from(spelling::bytes(desired.settings.get("maxmemory")?)?).ok()?;
-    let is_lowered = maxmemory < fitting::number(memory, "maxmemory");
+    let live = fitting::number(memory, "maxmemory");
+    let is_lowered = maxmemory < live && !is_kept(desired, "maxmemory", &live.to_string());
     let limit = desired.requirements.memory_mebibytes?;
     // Add the overhead only if the limit is lowered, so that a server that already runs under this
     // limit passes. An eviction policy does not help, because Redis evicts no keys while it loads
@@ -142,7 +144,9 @@ fn memory(
     let evicts = desired
         .settings
         .get("maxmemory-policy")
-        .is_some_and(|policy| policy != "noeviction");
+        .is_some_and(|policy| policy != "noeviction")
+        && !(memory.text("maxmemory_policy") == Some("noeviction")
+            && is_kept(desired, "maxmemory-policy", "noeviction"));
     let is_rollback = growth::is_rollback(
         desired.revision,
         view.config_map(&desired.after_config_map()).ok().flatten(),
@@ -168,8 +172,8 @@ fn memory(
 /// after the release's other objects have been applied.
 fn claim_template(job: &PlanInput, set: &StatefulSet) -> Option<Problem> {
     let desired = &job.desired;
-    let is_kept = |shard: &Shard| desired.stateful_set(shard.number) == set.name;
-    let (section, storage) = if desired.shards.iter().any(is_kept) {
+    let stays = |shard: &Shard| desired.stateful_set(shard.number) == set.name;
+    let (section, storage) = if desired.shards.iter().any(stays) {
         ("persistence", desired.requirements.storage.as_ref()?)
     } else if desired.watch()?.stateful_set == set.name {
         ("sentinels", desired.requirements.sentinel_storage.as_ref()?)

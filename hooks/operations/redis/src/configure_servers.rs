@@ -18,6 +18,7 @@ use midships_model::redis::version::Version;
 
 use crate::desired::{DesiredRelease, Server};
 use crate::formats::ProductMinorVersion;
+use crate::live_settings::{enforced_settings, is_kept};
 use crate::query::Observation;
 use crate::steps::restart::is_outdated;
 use crate::steps::{RedisStep, settings};
@@ -27,19 +28,6 @@ use crate::view::{
     describe_failures,
 };
 use crate::vocabulary::Query;
-
-/// The settings that are restored on a running server if they were changed manually.
-///
-/// The AOF is only ever turned on. Turning it off would leave a stale file, which the next start loads instead of the snapshot. The
-/// standby of a cluster keeps no AOF.
-#[must_use]
-pub fn enforced_settings(desired: &DesiredRelease) -> BTreeMap<String, String> {
-    let mut settings = desired.settings.clone();
-    if settings.contains_key("appendfsync") && !desired.is_cluster_standby() {
-        settings.insert("appendonly".to_owned(), "yes".to_owned());
-    }
-    settings
-}
 
 /// Validates settings before an upgrade, and applies them to running servers after it.
 #[derive(Clone, Debug)]
@@ -228,25 +216,32 @@ impl Operation for ConfigureServers {
         };
         let wanted = &enforced_settings(&self.desired);
         let names: Vec<String> = wanted.keys().cloned().collect();
-        let mut others = Vec::new();
+        // Servers that keep different changes by hand need different steps.
+        let mut others: BTreeMap<_, Vec<Server>> = BTreeMap::new();
         for server in servers {
             let found = match view.configuration(server, &names) {
                 Ok(found) => found,
                 Err(unanswered) => return absent(&describe_failures(&[unanswered])),
             };
-            match settings::differing(server, wanted, found) {
-                Ok(differing) if differing.is_empty() => {}
-                Ok(_) => others.push(server.clone()),
+            let mut own = wanted.clone();
+            own.retain(|name, _| {
+                found
+                    .get(name)
+                    .is_none_or(|live| !is_kept(&self.desired, name, live))
+            });
+            match settings::differing(server, &own, found).map(|all| all.is_empty()) {
+                Ok(true) => {}
+                Ok(false) => others.entry(own).or_default().push(server.clone()),
                 Err(problem) => return PlanningOutcome::Refused(problem),
             }
         }
         if others.is_empty() {
             return nothing("all servers have the configured settings");
         }
-        PlanningOutcome::Steps(vec![RedisStep::ServersConfigured {
-            servers: others,
-            settings: wanted.clone(),
-        }])
+        let steps = others
+            .into_iter()
+            .map(|(settings, servers)| RedisStep::ServersConfigured { servers, settings });
+        PlanningOutcome::Steps(steps.collect())
     }
 }
 

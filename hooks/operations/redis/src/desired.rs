@@ -274,6 +274,7 @@ impl DesiredRelease {
             && let Ok(megabytes) = setting.trim_end_matches("mb").parse::<u64>()
             && real < declared
         {
+            self.requirements.lowered_memory = Some((megabytes, real));
             // Keep at least 1 MB, because a `maxmemory` of zero means unlimited.
             *setting = format!("{}mb", (megabytes * real / declared).max(1));
         }

@@ -34,6 +34,7 @@ pub mod grow_volumes;
 pub mod guard;
 mod imports;
 pub mod layout;
+pub mod live_settings;
 mod moving;
 pub mod place_slots;
 mod planner;

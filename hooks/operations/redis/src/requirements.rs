@@ -1,6 +1,6 @@
 //! The values that take effect at a restart, and so must be checked against the running servers beforehand.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use midships_model::fields::{Storage, StorageMode};
 use midships_model::redis::persistence::PersistenceMode;
@@ -47,6 +47,10 @@ pub struct ServerRequirements {
     pub takeover: Option<TakeoverSettings>,
     /// The `zones` values of a Redis Cluster.
     pub zones: Zones,
+    /// The settings whose values have not changed since a Job applied them. Another live value was therefore set by hand.
+    pub unchanged_settings: BTreeSet<String>,
+    /// If the pods have a lower memory limit than the values: the `maxmemory` of the values, and that limit, both in MiB.
+    pub lowered_memory: Option<(u64, u64)>,
 }
 
 impl ServerRequirements {

@@ -191,6 +191,9 @@ pub struct DesiredRelease {
     pub broker_template: Option<String>,
     /// The desired values of the broker settings that can change without a restart.
     pub broker_settings: BTreeMap<String, String>,
+    /// Those of them whose values have not changed since a Job applied them. Another live value was therefore set by hand.
+    #[serde(skip)]
+    pub unchanged_settings: std::collections::BTreeSet<String>,
     /// The name of the group from which new groups get topics and subscription groups.
     pub source_group: String,
     /// Whether new groups get ordered topics as well.
@@ -276,6 +279,7 @@ impl DesiredRelease {
             name_server_template: file.templates.get("nameServer").cloned(),
             broker_template: file.templates.get("broker").cloned(),
             broker_settings: values.brokers.online_settings(),
+            unchanged_settings: std::collections::BTreeSet::new(),
             kept_volumes: values.brokers.kept_volumes,
             drain: DrainSettings {
                 seconds: u64::from(values.brokers.drain_minutes) * 60,

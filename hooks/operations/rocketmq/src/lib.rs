@@ -27,6 +27,7 @@ pub mod grow_volumes;
 pub mod guard;
 mod health;
 mod lag;
+pub mod live_settings;
 mod losses;
 pub mod metadata;
 pub mod order;

@@ -15,6 +15,7 @@ use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
 use crate::desired::{Broker, DesiredRelease, Phase};
 use crate::health::{self, ReleaseHealth};
+use crate::live_settings::protects_data;
 use crate::metadata::user_topics;
 use crate::restart_name_servers::RestartNameServers;
 use crate::scene::PlanContext;
@@ -218,7 +219,7 @@ impl RestartBrokers {
     }
 
     /// The brokers whose runtime-changeable settings differ from the desired ones. Skips brokers
-    /// that will read them at their restart, and keys that a broker's version does not have.
+    /// that will read them at their restart, keys that a broker's version does not have, and changes by hand that keep messages.
     fn differing(
         &self,
         settings: &[(&Broker, BrokerSettings<'_>)],
@@ -237,6 +238,8 @@ impl RestartBrokers {
             for (key, wanted) in &self.desired.broker_settings {
                 if let Some(has) = found.properties.get(key)
                     && has != wanted
+                    && !(self.desired.unchanged_settings.contains(key)
+                        && protects_data(key, wanted, has))
                 {
                     set.previous.insert(key.clone(), has.clone());
                     set.settings.insert(key.clone(), wanted.clone());

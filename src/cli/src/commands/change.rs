@@ -120,6 +120,7 @@ pub(super) fn describe(changes: &[FieldChange], risks: &[UpgradeRisk]) -> Vec<St
         let label = match risk.kind {
             RiskKind::DataLoss => "DATA LOSS",
             RiskKind::Downtime => "DOWNTIME",
+            RiskKind::Irreversible => "POINT OF NO RETURN",
             RiskKind::Precondition => "PRECONDITION",
         };
         lines.push(format!(

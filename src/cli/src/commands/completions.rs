@@ -44,6 +44,7 @@ pub(crate) fn run(
             }
         })
     });
+    program = program.subcommands(super::sibling::plugin_commands().map(Command::new));
     // Buffered, because the generator panics on a write error.
     let mut script = Vec::new();
     clap_complete::generate(options.shell, &mut program, "midships", &mut script);
@@ -138,7 +139,7 @@ pub(crate) fn names_query(program: Command, line: &str) -> Option<(String, Vec<S
         let releases = r"-o=jsonpath={.items[*].metadata.labels.app\.kubernetes\.io/instance}";
         arguments.extend(["configmaps", "-l=midships/component=hook", releases].map(str::to_owned));
         arguments.extend(value("namespace").map(|it| format!("--namespace={it}")));
-        typed("release").filter(|_| name == "upgrade")?
+        typed("release").filter(|_| ["upgrade", "rollback"].contains(&name))?
     };
     arguments.extend(value("kube_context").map(|it| format!("--context={it}")));
     arguments.extend(value("kubeconfig").map(|path| {

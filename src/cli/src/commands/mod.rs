@@ -18,6 +18,7 @@ pub(crate) mod package;
 pub(crate) mod post_render;
 pub(crate) mod publish;
 mod set_flags;
+pub(crate) mod sibling;
 pub(crate) mod upgrade;
 
 use std::fs;
@@ -38,6 +39,8 @@ pub(crate) enum CommandOutcome {
     Refused,
     /// The command has previewed a change that another tool must make.
     OnlyPreviewed,
+    /// A dry run has found changes, and was asked to tell that by its exit code.
+    HasChanges,
 }
 
 /// An error that prevented a command from completing.
@@ -50,11 +53,11 @@ pub(crate) enum Error {
         /// The operating system's error.
         source: io::Error,
     },
-    /// The console binary cannot be started.
-    #[snafu(display(
-        "unable to run midships-console, which serves the form: {source}; install it next to midships or on PATH"
-    ))]
-    Console {
+    /// Another program of midships cannot be started.
+    #[snafu(display("unable to run {program}: {source}; install it next to midships or on PATH"))]
+    Sibling {
+        /// The program's name.
+        program: &'static str,
         /// The error from starting the process.
         source: io::Error,
     },

@@ -71,6 +71,7 @@ fn each_upgrade_has_exactly_its_risks() {
         let kinds: Vec<_> = preview
             .risks
             .iter()
+            .filter(|risk| risk.kind != RiskKind::Irreversible)
             .map(|risk| format!("{:?}", risk.kind))
             .collect();
         let found = match (preview.refused(), kinds.is_empty()) {
@@ -98,6 +99,50 @@ fn each_upgrade_has_exactly_its_risks() {
                 "{line}"
             );
         }
+    }
+}
+
+/// One upgrade for each row of the manual's points of no return, and some that have a way back.
+const WAYS_BACK: &str = "\
+rabbitmq | {version: '4.2'} | {version: '4.3'} | version
+rabbitmq | {} | {replicas: 5} | replicas
+rabbitmq | {topology: {vhosts: [{name: a, defaultQueueType: classic}]}} | {topology: {vhosts: [{name: a, defaultQueueType: quorum}]}} | topology.vhosts
+rabbitmq | {} | {topology: {vhosts: [{name: a}]}} | none
+redis | {version: Redis 7.2} | {version: Redis 8.0} | version
+redis | {version: Redis 7.2} | {version: Valkey 9.1} | version
+redis | {} | {tuning: {databases: 32}} | tuning.databases
+redis | {} | {persistence: {storage: {size: 100Gi}}} | persistence.storage.size
+redis | {} | {tuning: {maxClients: 500}} | none
+redis-sentinel | {authentication: {source: None}} | {} | authentication.source
+redis-cluster | {} | {shards: {count: 4}} | shards.count
+redis-cluster | {version: Redis 6.2, tls: {secretName: a}} | {version: Redis 6.2, tls: {secretName: a}, outside: {nodePorts: true}} | outside.nodePorts
+rocketmq | {} | {brokers: {image: {tag: 5.5.0}}} | brokers.image.tag
+rocketmq | {} | {brokers: {groups: 3}} | brokers.groups
+rocketmq | {brokers: {replicasPerGroup: 0}} | {} | brokers.replicasPerGroup
+rocketmq | {} | {controllers: {enabled: true}, brokers: {naming: Roles}} | controllers.enabled
+rocketmq | {accessControl: {enforced: false}} | {} | accessControl.enforced
+rocketmq | {} | {consumerGroups: [{name: a, paused: true}]} | consumerGroups
+rocketmq | {} | {topics: [{name: a, messageType: Fifo}]} | none
+";
+
+#[test]
+fn each_point_of_no_return_is_shown() {
+    for line in WAYS_BACK.lines() {
+        let [chart, old, new, expected] = line.split(" | ").collect::<Vec<_>>().try_into().unwrap();
+        let preview = change(chart, old, new).unwrap();
+        let ChangePreview::Changes(preview) = preview else {
+            panic!("{line}: {preview:?}")
+        };
+        let risks = preview
+            .risks
+            .iter()
+            .filter(|it| it.kind == RiskKind::Irreversible);
+        let paths: Vec<&str> = risks.flat_map(|it| &it.paths).map(String::as_str).collect();
+        assert_eq!(paths.is_empty(), expected == "none", "{line}: {paths:?}");
+        assert!(
+            paths.is_empty() || paths.contains(&expected),
+            "{line}: {paths:?}"
+        );
     }
 }
 

@@ -151,6 +151,9 @@ impl TrackedUserInput {
                 let (found, severity) = match (place.is_in_block(), place.is_in_word()) {
                     (true, false) => return None,
                     (false, true) => (quotes, Severity::Error),
+                    (false, false) if !place.keeps(r#""a""#) => {
+                        ("whose quotes would end the YAML scalar", Severity::Error)
+                    }
                     (false, false) if !place.keeps(&json!(worst).to_string()) => (
                         "where a value with `'`, `: ` or ` #` would end the YAML scalar",
                         Severity::Warning,

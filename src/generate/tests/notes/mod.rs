@@ -20,19 +20,19 @@ const NOTES: [(&str, &str, &str, &str); 18] = [
         "rocketmq",
         "",
         "2 groups with 2 replicas each",
-        "--set nameServers.count=3 --timeout 34m",
+        "allow an upgrade 34 minutes",
     ),
     (
         "rocketmq",
         "brokers: {enabled: false}",
         "before the releases that use its name servers",
-        "--timeout 10m",
+        "allow an upgrade 10 minutes",
     ),
     (
         "rocketmq",
         "brokers: {drainMinutes: 90}",
         "for at most 90 minutes",
-        "--set brokers.groups=3 --timeout 124m",
+        "allow that 124 minutes:\n  midships upgrade orders -n shop --set brokers.groups=3",
     ),
     (
         "rocketmq",

@@ -1,10 +1,10 @@
 //! Downtime, data loss and forbidden changes in a RabbitMQ upgrade.
 
-use super::topology::Topology;
+use super::topology::{DEFAULT_VHOST, Topology, limits_messages};
 use super::values::Values;
 use super::version::Version;
 use crate::fields::StorageMode;
-use crate::risk::RiskKind::{DataLoss, Downtime, Precondition};
+use crate::risk::RiskKind::{DataLoss, Downtime, Irreversible, Precondition};
 use crate::risk::UpgradeAssessment;
 
 pub(super) fn assess(old: &Values, new: &Values, assessment: &mut UpgradeAssessment) {
@@ -13,6 +13,7 @@ pub(super) fn assess(old: &Values, new: &Values, assessment: &mut UpgradeAssessm
     assess_restarts(old, new, assessment);
     assess_membership(old, new, assessment);
     assess_access(old, new, assessment);
+    assess_queue_types(old, new, assessment);
     assess_topology(&old.topology, &new.topology, assessment);
     if new.migration.enabled && new.migration.move_messages {
         assessment.warn(
@@ -67,13 +68,35 @@ fn assess_version(old: &Values, new: &Values, assessment: &mut UpgradeAssessment
             ),
         );
     }
-    let text = (
-        "This cannot be rolled back, and requires all nodes to be running.",
-        "此更改无法回滚，且要求所有节点都在运行。",
-    );
+    let text = ("All nodes must be running.", "所有节点都必须在运行。");
     assessment.warn(Precondition, &["version"], text);
     if new.feature_flags.khepri {
         assessment.warn(Precondition, &["featureFlags.khepri"], text);
+        let text = (
+            "This cannot be rolled back. Take a backup first.",
+            "此更改无法回滚。请先备份。",
+        );
+        assessment.warn(Irreversible, &["featureFlags.khepri"], text);
+    }
+}
+
+fn assess_queue_types(old: &Values, new: &Values, assessment: &mut UpgradeAssessment) {
+    let retypes_vhost = new.topology.vhosts.iter().any(|vhost| {
+        let before = old.topology.vhosts.iter().find(|it| it.name == vhost.name);
+        before.map_or(vhost.name == DEFAULT_VHOST, |it| {
+            it.default_queue_type != vhost.default_queue_type
+        })
+    });
+    let [before, after] = [old, new].map(|it| it.tuning.configuration.get("default_queue_type"));
+    for (path, applies) in [
+        ("topology.vhosts", retypes_vhost),
+        ("tuning.configuration", before != after),
+    ] {
+        let text = (
+            "A rollback is refused once queues have the new default queue type.",
+            "一旦有队列使用新的默认队列类型，回滚就会被拒绝。",
+        );
+        assessment.warn(Irreversible, applies.then_some(path).as_slice(), text);
     }
 }
 
@@ -203,7 +226,7 @@ fn assess_topology(old: &Topology, new: &Topology, assessment: &mut UpgradeAsses
         .iter()
         .filter(|policy| !old.policies.contains(policy))
         .flat_map(|policy| policy.definition.keys())
-        .any(|key| key.starts_with("max-") || key == "message-ttl" || key == "expires");
+        .any(|key| limits_messages(key));
     if adds_limit {
         assessment.warn(
             DataLoss,

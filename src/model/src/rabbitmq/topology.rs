@@ -9,6 +9,12 @@ use crate::redis::authentication::{PASSWORD_KEY, SECRET_KEY_PATTERN};
 
 /// The virtual host that exists without being declared.
 pub const DEFAULT_VHOST: &str = "/";
+
+/// Whether a key of a policy is a limit beyond which queued messages are dropped.
+#[must_use]
+pub fn limits_messages(key: &str) -> bool {
+    key.starts_with("max-") || key == "message-ttl" || key == "expires"
+}
 /// The name of a virtual host, user, queue or other object.
 pub(super) const ENTITY_PATTERN: &str = r"^[^\x00-\x20]([^\x00-\x1f]*[^\x00-\x20])?$";
 /// Rejects the common mistake of writing a glob such as `*` for a regular expression.

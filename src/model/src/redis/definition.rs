@@ -38,8 +38,8 @@ pub(crate) const SERVERS: ServerDefinition = ServerDefinition {
 
 pub(crate) const PRODUCT: ProductFacts = ProductFacts {
     test_command: "redis-check",
-    restart_pause: "a master with a replica switches over first, which pauses its writes for about a second. A master without one is \
-        down until it has loaded its data. Some clients need 10 seconds more to reconnect.",
+    restart_pause: "a server without a replica is down until it has loaded its data. A master with one switches over first, which \
+        pauses its writes for about a second. Some clients need 10 seconds more to reconnect.",
     forecast: VolumeForecastWindows {
         window_hours: 3,
         horizon_hours: 24,

@@ -238,9 +238,8 @@ pub(crate) fn shared_password(
             Downtime,
             &source,
             (
-                "Clients without the password are rejected. Enabling authentication cannot be \
-                 rolled back.",
-                "没有密码的客户端将被拒绝。启用认证后无法回滚。",
+                "Clients without the password are rejected.",
+                "没有密码的客户端将被拒绝。",
             ),
         );
     } else {

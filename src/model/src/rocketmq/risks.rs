@@ -2,10 +2,11 @@
 //! the same changes.
 
 use super::advertising::AdvertisedHostSource;
+use super::topics::lifted_restriction;
 use super::{Brokers, NameServerSource, SyncMode, Values};
 use crate::description::is_within;
 use crate::fields::StorageMode;
-use crate::risk::RiskKind::{DataLoss, Downtime, Precondition};
+use crate::risk::RiskKind::{DataLoss, Downtime, Irreversible, Precondition};
 use crate::risk::UpgradeAssessment;
 
 pub(super) fn assess(old: &Values, new: &Values, assessment: &mut UpgradeAssessment) {
@@ -18,6 +19,7 @@ pub(super) fn assess(old: &Values, new: &Values, assessment: &mut UpgradeAssessm
     } else if is_plain || !new.proxy.enabled {
         assessment.mark_online(&["hook.image.repository", "hook.image.tag"]);
     }
+    assess_rollback(old, new, assessment);
     assess_image(
         "nameServers.image.tag",
         &old.name_servers.image.tag,
@@ -65,6 +67,53 @@ pub(super) fn assess(old: &Values, new: &Values, assessment: &mut UpgradeAssessm
             );
         }
     }
+}
+
+/// Adds the points of no return that only the hook refuses, because they depend on the state that the upgrade leaves on the brokers.
+fn assess_rollback(old: &Values, new: &Values, assessment: &mut UpgradeAssessment) {
+    let restricts = |path: &str| {
+        let mut lists = assessment.changes.iter().filter(|it| it.path == path);
+        lists.any(|change| {
+            let mut entries = change.new.as_array().into_iter().flatten();
+            entries.any(|entry| {
+                let mut before = change.old.as_array().into_iter().flatten();
+                let before = before.find(|it| it["name"] == entry["name"]);
+                let mut fields = entry.as_object().into_iter().flatten();
+                fields.any(|(key, value)| {
+                    before.is_none_or(|it| it[key].is_null())
+                        && lifted_restriction(key, value, before.is_some()).is_some()
+                })
+            })
+        })
+    };
+    let gets_replica =
+        old.brokers.replicas_per_group == 0 && new.brokers.replication == SyncMode::Synchronous;
+    let (keys, tls) = (&old.access_control, &old.tls);
+    let rows = [
+        ("topics", restricts("topics")),
+        ("consumerGroups", restricts("consumerGroups")),
+        ("brokers.replicasPerGroup", gets_replica),
+        (
+            "accessControl.enforced",
+            new.access_control.enforced && keys.secret_name.is_empty(),
+        ),
+        (
+            "tls.enforced",
+            new.tls.enforced && tls.secret_name.is_empty(),
+        ),
+    ];
+    let paths: Vec<&str> = rows
+        .into_iter()
+        .filter_map(|(path, applies)| applies.then_some(path))
+        .collect();
+    assessment.warn(
+        Irreversible,
+        &paths,
+        (
+            "A rollback is refused, because the brokers would keep requiring this. Undo it with an upgrade.",
+            "回滚会被拒绝，因为 Broker 仍会保留此要求。请通过升级来撤销。",
+        ),
+    );
 }
 
 /// The version that a tag such as `5.4.0-jdk17` starts with.

@@ -153,3 +153,20 @@ pub(super) const MESSAGE_TYPE_IS_SUPPORTED: Rule = Rule {
         ),
     ],
 };
+
+/// If a field of a topic or consumer group rejects clients, the value that admits them again. Omitting the field does not. A message type
+/// counts only for a topic that `existed` without it.
+#[must_use]
+pub fn lifted_restriction(
+    key: &str,
+    value: &serde_json::Value,
+    existed: bool,
+) -> Option<&'static str> {
+    match key {
+        _ if value.is_null() => None,
+        "paused" if *value == true => Some("false"),
+        "permission" if *value != "ReadWrite" => Some("ReadWrite"),
+        "messageType" if *value != "Normal" && existed => Some("Normal"),
+        _ => None,
+    }
+}

@@ -284,7 +284,7 @@ impl MaxmemoryOverride {
         });
         reset.inspect_err(|problem| {
             control.log(&format!(
-                "WARNING: {address}: maxmemory may still be {to} instead of {from}: {}; the next restore, upgrade or restart resets it",
+                "WARNING: {address}: maxmemory may still be {to} instead of {from}: {}; the next restore or restart resets it",
                 problem.why
             ));
         })

@@ -4,12 +4,15 @@ use std::time::Duration;
 
 use midships_client_kubernetes as kubernetes;
 use midships_client_rabbitmq::{Client, Error, INTERNAL_USER, passwords};
-use midships_model::rabbitmq::{AGENT_PORT, MANAGEMENT_PORT};
+use midships_model::live_setting::LiveSetting;
+use midships_model::rabbitmq::{AGENT_PORT, MANAGEMENT_PORT, Values};
 use midships_operations_rabbitmq::agent::{AgentReport, ServerView};
 use midships_operations_rabbitmq::cli::{self, CliCommand};
+use midships_operations_rabbitmq::live_settings::of_cluster;
 use midships_operations_rabbitmq::redundancy::UNKNOWN_COUNT;
 use midships_operations_rabbitmq::{
     AdditionalPodCommand, AdditionalPodQuery, Answer, NodeNames, PodCommand, PodQuery, health,
+    topology,
 };
 use serde_json::{Value, json};
 
@@ -127,6 +130,26 @@ impl NodeClient {
             .filter(AgentReport::has_data)
             .map(|it| (self.names.pod(it.ordinal), it.record.version))
             .collect()
+    }
+
+    /// The declared definitions in which the cluster differs, according to the first node that responds.
+    pub(crate) async fn live_settings(&self, values: &Values) -> Vec<LiveSetting> {
+        let declared = topology::declared(values);
+        let ids = declared.keys().cloned().collect();
+        for ordinal in 0..values.replicas {
+            let address = &self.names.address(ordinal, MANAGEMENT_PORT);
+            if let Ok((found, bookkeeping)) = tokio::try_join!(
+                self.reader.objects(address, &ids),
+                self.reader.bookkeeping(address)
+            ) {
+                return of_cluster(
+                    &declared,
+                    &without_secrets(&self.credentials, found),
+                    &bookkeeping,
+                );
+            }
+        }
+        Vec::new()
     }
 
     pub(crate) async fn read(

@@ -1,18 +1,22 @@
 //! Implements [`Release`] for RabbitMQ, as used by `run`, `plan` and `backup`.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::rc::Rc;
 
 use midships_engine::runner::PlanningTime;
 use midships_engine::step::{Operation, Problem};
 use midships_model::change::FieldChange;
+use midships_model::live_setting::LiveSetting;
 use midships_model::rabbitmq;
 use midships_model::rabbitmq::security::SecretSource;
 use midships_model::view::ReleaseValues;
 use midships_operations_guards::DeclaredStatefulSet;
 use midships_operations_rabbitmq::DesiredRelease;
+use midships_operations_rabbitmq::live_settings;
 use midships_operations_rabbitmq::release::{self, RabbitmqOperation};
 use midships_operations_rabbitmq::steps::RabbitmqStep;
+use midships_questions_releases::memory_limits::LoweredLimit;
 
 use super::adapter::RabbitmqAdapter;
 use super::credentials::{self, Credentials};
@@ -162,6 +166,18 @@ impl Release for RabbitmqRelease {
         read().unwrap_or_default()
     }
 
+    fn guarded_settings(&self) -> BTreeMap<String, String> {
+        live_settings::guarded(&self.file.values)
+    }
+
+    fn live_settings(&self, access: &SecretMounts, _: Option<LoweredLimit>) -> Vec<LiveSetting> {
+        let read = || {
+            let credentials = Credentials::read(&self.file, credentials::directory(access), true)?;
+            block_on(self.nodes(credentials)?.live_settings(&self.file.values))
+        };
+        read().unwrap_or_default()
+    }
+
     fn counts(&self, access: &SecretMounts) -> Vec<DataCount> {
         let count = || {
             let credentials = Credentials::read(&self.file, credentials::directory(access), true)?;
@@ -236,7 +252,11 @@ impl Release for RabbitmqRelease {
         if is_before {
             self.check_tls(context.access, is_early)?;
         }
-        let desired = DesiredRelease::new(file, self.revision, credentials.cookie_digest.clone());
+        let mut desired =
+            DesiredRelease::new(file, self.revision, credentials.cookie_digest.clone());
+        desired
+            .unchanged_settings
+            .clone_from(context.unchanged_settings);
         let adapter = RabbitmqAdapter::new(self.nodes(credentials)?);
         context.session((&file.namespace, &file.full_name), adapter, move |phase| {
             let phase = phase.around_an_upgrade();

@@ -8,6 +8,7 @@ mod check;
 mod counts;
 pub(crate) mod credentials;
 mod interventions;
+mod live_settings;
 mod members;
 mod preflight;
 mod queries;

@@ -9,22 +9,25 @@ use k8s_openapi::api::core::v1::Pod;
 use midships_client_redis::{CallError, Client, Credentials};
 use midships_engine::runner::PlanningTime;
 use midships_engine::step::Problem;
+use midships_model::live_setting::LiveSetting;
 use midships_model::redis::authentication::{
     PASSWORD_KEY, PREVIOUS_PASSWORD_KEY, PREVIOUS_PREFIX, PasswordSource,
 };
 use midships_model::redis::replication::Role;
 use midships_model::view::ReleaseValues;
 use midships_operations_guards::DeclaredStatefulSet;
+use midships_operations_redis::live_settings::GUARDED;
 use midships_operations_redis::release;
 use midships_operations_redis::{
     DesiredRelease, ExternalAccess, ProvidedPasswords, Server, cluster_standby,
 };
+use midships_questions_releases::memory_limits::LoweredLimit;
 use midships_risks::stop_risk::StopRisk;
 use serde_json::Value;
 
 use super::adapter::RedisAdapter;
 use super::members::RedisMembers;
-use super::{backup, credentials, preflight, source, stopping, takeover, tls};
+use super::{backup, credentials, live_settings, preflight, source, stopping, takeover, tls};
 use crate::engine::adapter::PhaseOperations;
 use crate::engine::members::ReplicaGroupClient;
 use crate::engine::session::ReleaseSession;
@@ -129,6 +132,25 @@ impl Release for DesiredRelease {
         let watch = self.watch().filter(|_| self.version.has_sentinel_users());
         let sentinels = watch.into_iter().flat_map(|watch| &watch.sentinels);
         is_rejected(&client, self.servers().chain(sentinels))
+    }
+
+    fn guarded_settings(&self) -> BTreeMap<String, String> {
+        let mut settings = self.settings.clone();
+        settings.retain(|name, _| GUARDED.contains(&name.as_str()));
+        settings
+    }
+
+    fn live_settings(
+        &self,
+        access: &SecretMounts,
+        limit: Option<LoweredLimit>,
+    ) -> Vec<LiveSetting> {
+        let mut desired = self.clone();
+        if let Some(limit) = limit {
+            desired.reduce_memory(limit.real, limit.declared);
+        }
+        let read = || block_on(live_settings::read(&credentials::client(access)?, &desired));
+        read().unwrap_or_default()
     }
 
     fn adapts_to_memory_limit(&self) -> bool {
@@ -299,6 +321,7 @@ impl Release for DesiredRelease {
         let credentials = credentials::read(context.access.credentials.as_deref())?;
         let encryption = tls::encryption(context.access.tls.as_deref())?;
         let mut desired = self.showing(available_passwords(credentials.as_ref()));
+        (desired.requirements.unchanged_settings).clone_from(context.unchanged_settings);
         if let Some(limit) = context.memory_limit {
             desired.reduce_memory(limit.real, limit.declared);
         }

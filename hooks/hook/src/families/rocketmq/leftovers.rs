@@ -2,6 +2,7 @@
 
 use midships_engine::step::Problem;
 use midships_model::change::FieldChange;
+use midships_model::rocketmq::topics::lifted_restriction;
 
 use crate::families::leftovers::{RollbackLeftovers, entries, name};
 
@@ -19,12 +20,7 @@ pub(crate) fn of(changes: &[FieldChange]) -> RollbackLeftovers {
                     ("topics", "ordered") => *value == true && new[key] != true,
                     _ => new[key].is_null(),
                 };
-                let open = match key.as_str() {
-                    "paused" if *value == true => Some("false"),
-                    "permission" if *value != "ReadWrite" => Some("ReadWrite"),
-                    "messageType" if *value != "Normal" && !new.is_null() => Some("Normal"),
-                    _ => None,
-                };
+                let open = lifted_restriction(key, value, !new.is_null());
                 if is_kept && (open.is_some() || !new.is_null()) {
                     found.kept.push(format!("`{key}: {value}` of {object}"));
                 }

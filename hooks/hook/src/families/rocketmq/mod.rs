@@ -9,6 +9,7 @@ mod counts;
 mod credentials;
 mod handover;
 mod leftovers;
+mod live_settings;
 mod members;
 mod messages;
 mod preflight;

@@ -1,23 +1,27 @@
 //! Implements [`Release`] for RocketMQ, as used by `run`, `plan` and `backup`.
 
 use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::rc::Rc;
 
 use midships_engine::runner::PlanningTime;
 use midships_engine::step::Problem;
 use midships_model::change::FieldChange;
+use midships_model::live_setting::LiveSetting;
 use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
 use midships_model::rocketmq::conversion;
 use midships_model::view::ReleaseValues;
 use midships_operations_guards::DeclaredStatefulSet;
 use midships_operations_members::MemberRequest;
 use midships_operations_rocketmq::copies::CopyTask;
+use midships_operations_rocketmq::live_settings::GUARDED;
 use midships_operations_rocketmq::release;
 use midships_operations_rocketmq::steps::RocketmqStep;
 use midships_operations_rocketmq::transfer_topic::TransferTopic;
 use midships_operations_rocketmq::transfer_topic::wish::TransferRequest;
 use midships_questions_releases::long_stop;
+use midships_questions_releases::memory_limits::LoweredLimit;
 use serde_json::Value;
 
 use super::adapter::{RocketmqAdapter, addresses};
@@ -27,7 +31,7 @@ use super::members::RocketmqMembers;
 use super::restore::{RestorePlanner, SessionWithStoreRepairs, StoreOperations};
 use super::users::DeclaredUsers;
 use super::wanted::DesiredRelease;
-use super::{backup, counts, credentials, leftovers, preflight, renewal, tls};
+use super::{backup, counts, credentials, leftovers, live_settings, preflight, renewal, tls};
 use crate::engine::adapter::PhaseOperations;
 use crate::engine::execution::PhaseExecution;
 use crate::engine::members::ReplicaGroupClient;
@@ -168,6 +172,24 @@ impl Release for DesiredRelease {
         }
     }
 
+    fn guarded_settings(&self) -> BTreeMap<String, String> {
+        let mut settings = match self {
+            Self::Rocketmq { file } => file.values.brokers.online_settings(),
+            Self::TopicTransfer(_) => BTreeMap::new(),
+        };
+        settings.retain(|name, _| GUARDED.contains(&name.as_str()));
+        settings
+    }
+
+    fn live_settings(&self, access: &SecretMounts, _: Option<LoweredLimit>) -> Vec<LiveSetting> {
+        match (self, new_adapter(self, access, false, false)) {
+            (Self::Rocketmq { file }, Ok(servers)) => {
+                block_on(live_settings::read(&servers, &file.desired())).unwrap_or_default()
+            }
+            _ => Vec::new(),
+        }
+    }
+
     fn has_elected_masters(&self) -> bool {
         matches!(self, Self::Rocketmq { file } if file.values.controllers.enabled)
     }
@@ -252,6 +274,7 @@ impl Release for DesiredRelease {
         let place = desired.place();
         let (namespace, full_name) = (place.0.to_owned(), place.1.to_owned());
         let consents_to_loss = context.given_up.is_some();
+        let unchanged = context.unchanged_settings.clone();
         let stores = store_operations(&desired, family.clone(), Some(context));
         let users = match &desired {
             DesiredRelease::Rocketmq { file } if context.is_run && !is_delete => {
@@ -263,7 +286,7 @@ impl Release for DesiredRelease {
             block_on(users.check())??;
         }
         let session = context.session((&namespace, &full_name), family, move |phase| {
-            work(&desired, phase, consents_to_loss)
+            work(&desired, phase, consents_to_loss, &unchanged)
         })?;
         Ok(match stores {
             Some(stores) => Box::new(SessionWithStoreRepairs {
@@ -326,6 +349,7 @@ fn work(
     wanted: &DesiredRelease,
     phase: Phase,
     consents_to_loss: bool,
+    unchanged_settings: &BTreeSet<String>,
 ) -> PhaseOperations<RocketmqStep> {
     let mut work = PhaseOperations {
         operations: Vec::new(),
@@ -337,6 +361,7 @@ fn work(
             let extra = &file.values.name_servers.extra_addresses;
             let extra_name_servers: Vec<_> = extra.iter().map(|it| it.0.clone()).collect();
             let mut desired = file.desired();
+            desired.unchanged_settings.clone_from(unchanged_settings);
             if !desired.own_name_servers.is_empty() && !extra_name_servers.is_empty() {
                 desired
                     .name_servers
@@ -434,7 +459,7 @@ mod tests {
         let transfer =
             DesiredRelease::TopicTransfer(Box::new(from_value(transfer_document()).unwrap()));
         let names = |wanted, phase| -> Vec<&str> {
-            let operations = work(wanted, phase, false).operations;
+            let operations = work(wanted, phase, false, &BTreeSet::new()).operations;
             operations
                 .iter()
                 .map(|operation| operation.name())
@@ -448,7 +473,7 @@ mod tests {
             assert_eq!(names(&transfer, phase), ["transfer_topic"]);
         }
         let prints = [Phase::After, Phase::Delete].map(|phase| {
-            let operations = work(&transfer, phase, false).operations;
+            let operations = work(&transfer, phase, false, &BTreeSet::new()).operations;
             operations[0].identity().fingerprint
         });
         assert_ne!(prints[0], prints[1], "the end of a release takes back");

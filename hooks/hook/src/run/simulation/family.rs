@@ -9,12 +9,14 @@ use k8s_openapi::api::core::v1::Pod;
 use midships_engine::step::{Problem, RequestFailure};
 use midships_engine::world::CommandFault;
 use midships_model::change::FieldChange;
+use midships_model::live_setting::LiveSetting;
 use midships_model::view::ReleaseValues;
 use midships_operations_guards::DeclaredStatefulSet;
 use midships_operations_members::{Command, GroupKind, ReplicationGroup, ServerInstruction};
 use midships_operations_rocketmq::Phase as Hook;
 use midships_operations_rocketmq::copies::{CopyOperation, CopyTask};
 use midships_operations_rocketmq::restore_masters::RestoreMasters;
+use midships_questions_releases::memory_limits::LoweredLimit;
 use midships_risks::stop_risk::StopRisk;
 use serde_json::Value;
 
@@ -228,6 +230,26 @@ impl Release for SimulatedFamily {
             "keys".to_owned(),
             if is_whole { 9 } else { 8 },
         )]
+    }
+
+    fn guarded_settings(&self) -> BTreeMap<String, String> {
+        let value = self.process.release.mark("guardedValue");
+        value
+            .map(|it| ("limit".to_owned(), it))
+            .into_iter()
+            .collect()
+    }
+
+    fn live_settings(&self, _: &SecretMounts, _: Option<LoweredLimit>) -> Vec<LiveSetting> {
+        let objects = self.process.release.objects();
+        let setting = |pod: &Pod| LiveSetting {
+            pod: pod.metadata.name.clone().unwrap_or_default(),
+            name: "limit".to_owned(),
+            is_kept: true,
+            blocks_restart: true,
+            ..LiveSetting::default()
+        };
+        objects.live.pods.iter().map(setting).collect()
     }
 
     fn awaits_all_servers(&self) -> bool {

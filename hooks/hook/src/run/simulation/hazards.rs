@@ -26,8 +26,8 @@ use super::servers::PodState;
 use crate::engine::succession::{JobTrigger, REPLACED_VALUES};
 use crate::input::arguments::{Action, Phase};
 use crate::output::log::format_problem;
-use crate::run::consent;
 use crate::run::triggers::{self, Stage, StageSelector};
+use crate::run::{consent, settled};
 
 /// The scenarios in which a test starts a Job. There is one for each list of stages.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -37,6 +37,7 @@ enum JobScenario {
     WithoutSecret,
     PostUpgrade,
     Restart,
+    Reconcile,
     PreStop,
     WhileStopped,
     PostStop,
@@ -49,12 +50,13 @@ enum JobScenario {
     Transfer,
 }
 
-const STARTS: [JobScenario; 15] = [
+const STARTS: [JobScenario; 16] = [
     Install,
     PreUpgrade,
     WithoutSecret,
     PostUpgrade,
     Restart,
+    Reconcile,
     PreStop,
     WhileStopped,
     PostStop,
@@ -126,6 +128,12 @@ const HAZARDS: &[Hazard] = &[
     (&[PreStop], |it, _| it.object_to("save"), Refusal("has not saved a snapshot")),
     (&[PreStop], |it, new| { it.object_to("save"); consent_to_stop(it, new); }, Holds(|it| it.has_recorded("loses data in this stop"))),
     (&[PostUpgrade], |it, _| { it.object_to("save"); outdate(it); }, Refusal("has not saved a snapshot")),
+    (&[PreUpgrade, WithoutSecret, Restart, Reconcile], |it, new| { changed_by_hand(it, new); outdate(it); }, Refusal("would undo that")),
+    (&[PreStop], changed_by_hand, Refusal("would undo that")),
+    (&[PreUpgrade, Reconcile], changed_by_hand, Trace("operate")),
+    (&[PostUpgrade], changed_by_hand, Trace("is left as it is")),
+    (&[Schedule], |it, new| { changed_by_hand(it, new); outdate(it); healing_restarts(it, new); }, Holds(|it| !it.has_recorded("load_certificate"))),
+    (&[PostUpgrade], |it, new| { changed_by_hand(it, new); it.set_mark(settled::MARK, "[]"); }, Holds(|it| !it.has_recorded("is left") && it.mark(settled::MARK).unwrap() != "[]")),
     (&[PreStop], denied_change, Refusal("cannot be admitted")),
     (&[PreStop], denied_pods, Holds(|it| it.has_recorded("cannot start again yet"))),
     (&[WhileStopped], less_memory, Refusal("needs running servers")),
@@ -268,6 +276,11 @@ fn denied_change(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     it.objects().denied_text = "too-large";
     let pod = json!({"metadata": {"labels": {"size": "too-large"}}});
     new.rendering["pods"] = json!({"server": pod});
+}
+
+/// Gives the family a guarded setting, which every server has with another value.
+fn changed_by_hand(it: &Rc<SimulatedRelease>, _: &mut HelmRevision) {
+    it.set_mark("guardedValue", "1");
 }
 
 fn consent_to_stop(_: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
@@ -469,6 +482,7 @@ fn meet(
             JobTrigger::Manual,
         ),
         Restart => (JobRequest::Action(Action::Restart), JobTrigger::Manual),
+        Reconcile => (JobRequest::Action(Action::Reconcile), JobTrigger::Manual),
         Switchover | ActionWhileStopped => {
             (JobRequest::Action(Action::Switchover), JobTrigger::Manual)
         }
@@ -573,16 +587,16 @@ fn only_an_upgrade_that_repeats_reconciled_values_on_ready_pods_has_short_pauses
 
 #[test]
 fn no_stage_can_be_left_out_of_any_trigger() {
-    // `restart` has the stages of an upgrade, after its own.
+    // `restart` and `reconcile` have the stages of an upgrade, after their own.
     let shared = stages(PostUpgrade);
-    assert!(stages(Restart).ends_with(&shared));
+    assert!(stages(Restart).ends_with(&shared) && stages(Reconcile).ends_with(&shared));
     let mut cases = TestCaseRunner::default();
     for start in STARTS {
         // `Done` needs no hazard because it only logs, and `AwaitNewPods` because it only saves
         // time.
         let is_exempt = |stage: &Stage| {
             matches!(stage, Stage::Done(_) | Stage::AwaitNewPods)
-                || (start == Restart && shared.contains(stage))
+                || (matches!(start, Restart | Reconcile) && shared.contains(stage))
         };
         for stage in stages(start).into_iter().filter(|it| !is_exempt(it)) {
             cases.run(&format!("{start:?} without {stage:?}"), || {

@@ -7,6 +7,7 @@ mod connection_secret;
 mod grown_claims;
 mod guards;
 mod hook_objects;
+mod live_settings;
 mod members;
 mod new_pods;
 mod operations;
@@ -95,6 +96,7 @@ fn perform(
         Stage::AwaitStop => stop::wait(env, &rollout.desired.full_name)?,
         Stage::CheckCredentials => secrets::check_credentials(run, installation)?,
         Stage::CheckDeferrable => secrets::check_deferrable(run, installation)?,
+        Stage::CheckLiveSettings => live_settings::check_restarts(run, installation)?,
         Stage::CheckNew => release.check_new(access)?,
         Stage::CheckRendering => checks::rendering(env, installation)?,
         Stage::CheckReplacements => probe::check_replacements(run, installation)?,
@@ -130,6 +132,7 @@ fn perform(
         Stage::RecordCounts => stopped_data::record_counts(run, installation)?,
         Stage::RecordInSync => members::record_in_sync(run),
         Stage::RecordReconciled => records::reconciled(run),
+        Stage::RecordSettings => live_settings::record(run, installation)?,
         Stage::RecordSuccess => records::success(env, installation)?,
         Stage::RecoverControllers => {
             release.recover_controllers(

@@ -7,6 +7,7 @@ use midships_operations_guards::objects::ObjectMetadataAccess;
 use midships_operations_guards::{HelmRollout, ReleaseObjectSnapshot, assume_relabeled};
 use midships_questions_releases::memory_limits::LoweredLimit;
 
+use super::live_settings;
 use crate::engine::session::ReleaseSession;
 use crate::families::registration::{OperationScope, RunContext};
 use crate::input::arguments::{Action, Phase};
@@ -61,6 +62,7 @@ fn connect_within(
         has_deleted_claim: run.when(InstalledRelease::has_deleted_claim).is_some(),
         memory_limit,
         given_up: run.consent.given_up.as_ref(),
+        unchanged_settings: &run.unchanged_settings,
     })
 }
 
@@ -86,8 +88,8 @@ pub(crate) fn operate(run: &JobRun<'_, impl Environment>) -> Result<(), Failure>
 }
 
 fn scope(run: &JobRun<'_, impl Environment>) -> OperationScope {
-    let heals_restarts = |InstalledRelease { rollout, .. }: &InstalledRelease| {
-        let desired = &rollout.desired;
+    let heals_restarts = |it: &InstalledRelease| {
+        let desired = &it.rollout.desired;
         run.is_scheduled()
             && desired.view().self_healing().restarts()
             // Self-healing restarts pods unattended, so allow that only if a restart loses no data.
@@ -95,6 +97,9 @@ fn scope(run: &JobRun<'_, impl Environment>) -> OperationScope {
             // Restart pods only if the hooks have reconciled the current values. If the hooks were
             // skipped, the new pod template has passed none of the pre-upgrade checks.
             && run.env.mark(degradation::RECONCILED).as_ref() == Some(&run.file.digest)
+            // A restart would undo a change by hand that the server's data needs.
+            && (it.pending_restarts().is_empty()
+                || live_settings::kept(run, it).is_ok_and(|all| all.iter().all(|it| !it.blocks_restart)))
     };
     match run.requested.action {
         Some(Action::Rebalance) => OperationScope::Rebalance,

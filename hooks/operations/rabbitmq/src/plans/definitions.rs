@@ -1,16 +1,15 @@
 //! Passwords and the declared topology.
 
-use std::collections::BTreeSet;
-
 use midships_client_rabbitmq::definitions::{DefinitionId, Definitions, no_delivery_limit};
 use midships_model::rabbitmq::topology::DEFAULT_VHOST;
 
 use super::recovery::may_replace_nodes;
 use super::{JobKind, NOTHING, Plan, PlanContext};
 use crate::cluster::refuse;
+use crate::live_settings::{owned, protects_data};
 use crate::steps::credentials::GrantHookAccessStep;
 use crate::steps::definitions::ApplyDefinitionsStep;
-use crate::topology::{self, RuntimeParameterList, difference, is_pruned};
+use crate::topology::{self, difference, is_pruned};
 
 /// How many definitions one step handles, so that it fits into the journal even with the longest names.
 const STEP_SIZE: usize = 100;
@@ -63,12 +62,7 @@ pub(crate) fn check_topology(context: &PlanContext<'_>) -> Plan {
 fn apply(context: &PlanContext<'_>, mut wanted: Definitions, prunes: bool) -> Plan {
     let entry = context.cluster.entry()?;
     let found = entry.objects(wanted.keys().cloned())?;
-    let owned: BTreeSet<DefinitionId> = RuntimeParameterList::OWNED
-        .read(entry.bookkeeping()?)
-        // If the list of definitions that the hook created is unreadable, delete nothing.
-        .unwrap_or_default()
-        .into_iter()
-        .collect();
+    let owned = owned(entry.bookkeeping()?);
     let administrator = &context.desired.values.authentication.username;
     let removed: Vec<DefinitionId> = owned
         .iter()
@@ -78,6 +72,10 @@ fn apply(context: &PlanContext<'_>, mut wanted: Definitions, prunes: bool) -> Pl
         .filter(|id| !matches!(id, DefinitionId::Permission(_, user) if user == administrator))
         .cloned()
         .collect();
+    wanted.retain(|id, fields| {
+        !(protects_data(id, fields, found, owned.contains(id))
+            && context.desired.unchanged_settings.contains(&id.to_string()))
+    });
     wanted.retain(|id, fields| {
         (is_pruned(id) && !owned.contains(id))
             || found

@@ -1,7 +1,5 @@
 //! Applies declared definitions and enables feature flags.
 
-use std::collections::BTreeSet;
-
 use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_operations_workloads::verdict::{act, wait};
 use serde::{Deserialize, Serialize};
@@ -10,6 +8,7 @@ use serde_json::Value;
 use super::condition::{Assessment, StepBehavior, require};
 use crate::PodCommand;
 use crate::cluster::ObservedCluster;
+use crate::live_settings::owned;
 use crate::names::listed;
 use crate::topology::{RuntimeParameterList, difference, is_pruned};
 
@@ -38,11 +37,7 @@ impl StepBehavior for ApplyDefinitionsStep {
         // A definition is added to the list of hook-managed definitions before it is created, and
         // removed from the list after it is deleted. An interrupted run therefore leaves nothing
         // untracked.
-        let mut owned: BTreeSet<DefinitionId> = RuntimeParameterList::OWNED
-            .read(entry.bookkeeping()?)
-            .unwrap_or_default()
-            .into_iter()
-            .collect();
+        let mut owned = owned(entry.bookkeeping()?);
         let known = owned.len();
         owned.extend(
             self.declared

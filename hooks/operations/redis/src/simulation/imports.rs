@@ -176,7 +176,8 @@ fn search_indexes_stop_the_moves_that_break_them_unless_that_is_confirmed() {
     let new: Edit = |_, request, answer| indexed("redis_version:8.4.0", request, answer);
     let mut confirmed = desired(3, 1);
     confirmed.requirements.allows_search_indexes = true;
-    let standing = || SimulatedCluster::standing(&desired(3, 1));
+    let standing = || Box::new(SimulatedCluster::standing(&desired(3, 1)));
+    let two_of_three = || Box::new(two_of_three());
     for (start, operation, edit, is_refused) in [
         (standing(), drain(), old, true),
         (standing(), drain(), new, false),
@@ -184,7 +185,7 @@ fn search_indexes_stop_the_moves_that_break_them_unless_that_is_confirmed() {
         (two_of_three(), rebalance(desired(3, 1)), new, true),
         (two_of_three(), rebalance(confirmed), old, false),
     ] {
-        let (outcome, _) = run(start, &operation, edit);
+        let (outcome, _) = run(*start, &operation, edit);
         assert_eq!(
             matches!(outcome, Outcome::Refused(_)),
             is_refused,

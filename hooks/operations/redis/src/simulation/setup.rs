@@ -9,8 +9,8 @@ use midships_engine::step::Moment;
 use super::{
     FILLED, KEYS, Keys, KnownNode, PasswordState, READING, SimulatedCluster, SimulatedServer, TICK,
 };
-use crate::configure_servers::enforced_settings;
 use crate::desired::DesiredRelease;
+use crate::live_settings::enforced_settings;
 
 impl SimulatedCluster {
     /// Creates a release whose pods have just started with empty volumes.

@@ -12,9 +12,9 @@ use super::{
     COPYING, PasswordState, RESTARTING, SimulatedCluster, SimulatedSentinel, SimulatedServer,
     USUAL_PRIORITY, host, named,
 };
-use crate::configure_servers::enforced_settings;
 use crate::desired::{DesiredRelease, SHARD_LABEL, Server, Shard};
 use crate::guard::EvictionPermit;
+use crate::live_settings::enforced_settings;
 use crate::steps::addresses::{AnnounceSettings, OF_NODE, OF_POD};
 use crate::steps::leaving::PRIORITY;
 

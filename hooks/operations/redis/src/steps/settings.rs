@@ -16,7 +16,7 @@ use crate::view::{ObservationReader, ask_configuration, describe_failures};
 use crate::vocabulary::{Command, Query};
 
 /// The setting that bounds the memory for data.
-const MEMORY: &str = "maxmemory";
+pub(crate) const MEMORY: &str = "maxmemory";
 
 /// The queries for the current values of `settings` on each server.
 pub(crate) fn queries<'a>(
@@ -146,7 +146,7 @@ impl StepBehavior for ConfigureServersStep<'_> {
 }
 
 /// Whether `wanted` is a lower `maxmemory` than `has`, where 0 means unlimited.
-fn is_less(wanted: &str, has: &str) -> bool {
+pub(crate) fn is_less(wanted: &str, has: &str) -> bool {
     match (spelling::bytes(wanted), spelling::bytes(has)) {
         (Some(wanted), Some(has)) => wanted != 0 && (has == 0 || wanted < has),
         _ => false,

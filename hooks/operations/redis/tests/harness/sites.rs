@@ -14,7 +14,7 @@ use midships_engine::step::{Operation, OperationIdentity, Phase, PlanningOutcome
 use midships_model::redis::replication::Role::{self, Primary, Standby};
 use midships_model::redis_cluster::replication::ClusterReplication;
 use midships_operations_redis::cluster_standby::{self};
-use midships_operations_redis::configure_servers::enforced_settings;
+use midships_operations_redis::live_settings::enforced_settings;
 use midships_operations_redis::simulation::desired;
 use midships_operations_redis::steps::Observation;
 use midships_operations_redis::steps::RedisStep;

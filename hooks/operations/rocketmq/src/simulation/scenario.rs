@@ -79,6 +79,7 @@ pub fn desired(
         broker_tag: "5.4.0".to_owned(),
         name_server_template: Some("n1".to_owned()),
         broker_template: Some("b1".to_owned()),
+        unchanged_settings: std::collections::BTreeSet::new(),
         broker_settings: [("fileReservedTime".to_owned(), "72".to_owned())].into(),
         source_group: format!("{full_name}-broker-0"),
         ordered_topics: OrderedTopicPolicy::Leave,

@@ -21,9 +21,8 @@ pub(super) fn quote(word: &str) -> String {
     midships_model::shell::quote(&word.replace(char::is_control, "?"))
 }
 
-/// Returns the `--kubeconfig` and context flags for the context `named`, or else for the caller's.
-/// `context_flag` is the flag's name, which differs between kubectl and Helm.
-fn cluster_flags(context_flag: &str, named: Option<&str>) -> String {
+/// Returns the `--kubeconfig` and `--context` flags for the context `named`, or else for the caller's.
+fn cluster_flags(named: Option<&str>) -> String {
     let ContextSelection {
         kubeconfig,
         context,
@@ -31,7 +30,7 @@ fn cluster_flags(context_flag: &str, named: Option<&str>) -> String {
     } = ContextSelection::current();
     let context = named.map(str::to_owned).or(context);
     let file = kubeconfig.map(|file| format!(" --kubeconfig {}", quote(&file.to_string_lossy())));
-    let context = context.map(|context| format!(" {context_flag} {}", quote(&context)));
+    let context = context.map(|context| format!(" --context {}", quote(&context)));
     file.into_iter().chain(context).collect()
 }
 
@@ -39,14 +38,11 @@ fn cluster_flags(context_flag: &str, named: Option<&str>) -> String {
 /// plugin.
 fn program() -> &'static str {
     let own = std::env::args_os().next().unwrap_or_default();
-    if Path::new(&own)
-        .file_stem()
-        .is_some_and(|name| name == "midships-hook")
-    {
-        "midships-hook"
-    } else {
-        "kubectl midships"
-    }
+    let name = Path::new(&own).file_stem().unwrap_or_default();
+    let known = ["midships", "midships-hook"]
+        .into_iter()
+        .find(|it| name == *it);
+    known.unwrap_or("kubectl midships")
 }
 
 impl ReleaseSnapshot {
@@ -67,7 +63,7 @@ impl ReleaseSnapshot {
             "{} -n {}{}",
             words.trim_end(),
             self.desired.namespace,
-            cluster_flags("--context", self.context.as_deref())
+            cluster_flags(self.context.as_deref())
         )
     }
 
@@ -76,17 +72,17 @@ impl ReleaseSnapshot {
         format!(
             "kubectl -n {}{} {words}",
             self.desired.namespace,
-            cluster_flags("--context", self.context.as_deref())
+            cluster_flags(self.context.as_deref())
         )
     }
 
-    /// A Helm command for this release.
-    pub(crate) fn helm_command(&self, command: &str, rest: &str) -> String {
+    /// A `midships upgrade` or `midships rollback` command for this release. Each word of `rest` begins with a space.
+    fn change(&self, command: &str, rest: &str) -> String {
         format!(
-            "helm {command} {} {rest} -n {}{}",
+            "midships {command} {}{rest} -n {}{}",
             self.desired.release,
             self.desired.namespace,
-            cluster_flags("--kube-context", self.context.as_deref())
+            cluster_flags(self.context.as_deref())
         )
     }
 
@@ -172,12 +168,11 @@ impl ReleaseSnapshot {
                 if needs_hooks {
                     Remedy::fix(
                         advice,
-                        self.helm_command("rollback", &format!("{number}{force} --timeout 30m")),
+                        self.change("rollback", &format!(" {number}{force}")),
                     )
                 } else {
-                    self.reconcile(advice).after(
-                        &self.helm_command("rollback", &format!("{number} --no-hooks{force}")),
-                    )
+                    self.reconcile(advice)
+                        .after(&self.change("rollback", &format!(" {number} --no-hooks{force}")))
                 }
             }
             (_, Some((application, _))) => Remedy::fix(
@@ -196,10 +191,7 @@ impl ReleaseSnapshot {
         match revision.filter(|_| self.is_from_helm()) {
             Some(revision) => Remedy::fix(
                 advice,
-                self.helm_command(
-                    "rollback",
-                    &format!("{revision}{} --timeout 30m", self.force()),
-                ),
+                self.change("rollback", &format!(" {revision}{}", self.force())),
             ),
             None => Remedy::inspect(
                 format!("{advice} Use the tool that deploys the release, with its hooks."),
@@ -225,17 +217,19 @@ impl ReleaseSnapshot {
             .map(|(number, _)| *number)
     }
 
-    /// Builds a `helm upgrade` command with the given `--set` flags. Returns `None` if Helm does
+    /// Builds a `midships upgrade` command with the given `--set` flags. Returns `None` if Helm does
     /// not deploy the release, or for a parent chart or an offering, whose field paths differ.
     pub(crate) fn upgrade(&self, flags: &str) -> Option<String> {
-        let (chart, version) = (&self.desired.chart, quote(&self.desired.chart_version));
-        (self.is_from_helm() && self.helm.chart == *chart).then(|| {
-            let is_edited = |it: &RenderedObject| !it.live.is_null() && !differences(&it.wanted, &it.live, true).is_empty();
-            let force = if self.objects.iter().any(is_edited) { self.force() } else { "" };
-            let rest = format!(
-                "$CHARTS/{chart} --version {version} --reset-then-reuse-values{flags}{force} --timeout 30m"
-            );
-            self.helm_command("upgrade", &rest)
+        (self.is_from_helm() && self.helm.chart == self.desired.chart).then(|| {
+            let is_edited = |it: &RenderedObject| {
+                !it.live.is_null() && !differences(&it.wanted, &it.live, true).is_empty()
+            };
+            let force = if self.objects.iter().any(is_edited) {
+                self.force()
+            } else {
+                ""
+            };
+            self.change("upgrade", &format!("{flags}{force}"))
         })
     }
 
@@ -244,10 +238,7 @@ impl ReleaseSnapshot {
         if let Some(command) =
             self.upgrade(&format!(" --set {}", quote(&format!("{field}={value}"))))
         {
-            Remedy::fix(
-                format!("{advice} CHARTS is the address of your charts."),
-                command,
-            )
+            Remedy::fix(advice, command)
         } else {
             Remedy::inspect(
                 format!("{advice} Set {field} to {value} in the values, and deploy them."),

@@ -57,7 +57,7 @@ fn a_changed_service_is_named_before_its_outage_with_a_command_for_each_tool() {
     assert!(
         found.findings[0]
             .command
-            .starts_with("helm rollback r 2 --no-hooks --force-conflicts -n shop && ")
+            .starts_with("midships rollback r 2 --no-hooks --force-conflicts -n shop && ")
     );
     seen.helm = HelmHistory::default();
     let command = judged(|found| drift::examine(&seen, found))

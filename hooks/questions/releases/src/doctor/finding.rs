@@ -296,6 +296,9 @@ impl Diagnosis {
 /// The advice shown when a live object or setting differs from the Helm values.
 pub(super) const UNDO: &str = "Undo the change. To keep it, put it in the values.";
 
+/// The advice for a change by hand that the Jobs leave.
+pub(super) const KEPT: &str = "Put the change into the values. The Jobs leave it, because undoing it can delete data. To accept that, run:";
+
 /// The name of the check that queries the servers. If it could not run, the release is not reported
 /// as healthy.
 pub(super) const SERVERS: &str = "servers";

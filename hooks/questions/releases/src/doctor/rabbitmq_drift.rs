@@ -7,12 +7,13 @@ use midships_model::monitoring::rabbitmq::Thresholds;
 use midships_model::rabbitmq::{Values, small_node};
 use midships_model::redis::authentication::PasswordSource;
 use midships_model::view;
+use midships_operations_rabbitmq::live_settings::protects_data;
 use midships_operations_rabbitmq::topology::{self, MATCHES_SECRET};
 use serde_json::Value;
 
 use super::catalog::{FindingKind, Severity};
 use super::commands::quote;
-use super::finding::{Diagnosis, Remedy, UNDO};
+use super::finding::{Diagnosis, KEPT, Remedy, UNDO};
 use super::observation::ReleaseSnapshot;
 use super::rabbitmq::{pod_of, ready_nodes};
 use crate::access::{ReleaseConnectionInfo, items, text};
@@ -80,7 +81,31 @@ pub(super) async fn query(
 
 pub(super) fn examine(seen: &ReleaseSnapshot, survey: &DefinitionsSnapshot, found: &mut Diagnosis) {
     for (id, wanted) in &survey.declared {
-        definition(seen, id, wanted, survey.live.get(id), found);
+        let live = survey.live.get(id);
+        if let DefinitionId::Policy(vhost, name) = id
+            && protects_data(id, wanted, &survey.live, true)
+        {
+            let why = live.and_then(|live| topology::difference(id, wanted, live));
+            let pod = seen.object("server-0");
+            let command = format!(
+                "rabbitmqctl set_policy -p {} --priority {} --apply-to {} -- {} {} {}",
+                quote(vhost),
+                wanted["priority"],
+                quote(text(wanted, "/apply-to")),
+                quote(name),
+                quote(text(wanted, "/pattern")),
+                quote(&wanted["definition"].to_string())
+            );
+            let evidence =
+                why.map_or_else(|| format!("{id} is missing"), |why| format!("{id}: {why}"));
+            found.add_fix(
+                FindingKind::ServerDrift,
+                evidence,
+                Remedy::inspect(KEPT, seen.exec(&pod, "rabbitmq", &command)),
+            );
+        } else {
+            definition(seen, id, wanted, live, found);
+        }
     }
     for node in items(&survey.nodes) {
         limits(seen, node, found);

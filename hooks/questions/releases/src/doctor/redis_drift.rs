@@ -9,13 +9,13 @@ use midships_model::redis::replication::Role;
 use midships_model::redis::settings::field;
 use midships_model::view::User;
 use midships_model::{redis, redis_cluster};
-use midships_operations_redis::configure_servers::enforced_settings;
+use midships_operations_redis::live_settings::{enforced_settings, protects_data};
 use midships_operations_redis::standby::CUTOVER_FENCE;
 use midships_operations_redis::{DesiredRelease, readiness, spelling};
 
 use super::catalog::FindingKind;
 use super::cluster_standby;
-use super::finding::{Diagnosis, Remedy, UNDO};
+use super::finding::{Diagnosis, KEPT, Remedy, UNDO};
 use super::observation::ReleaseSnapshot;
 use super::redis::{ServerReports, is_standby};
 use super::redis_inspection::ServerInspection;
@@ -140,7 +140,14 @@ pub(super) fn examine(
             let Some(live) = live.filter(|live| !spelling::is_same(name, value, live)) else {
                 continue;
             };
-            let (source, remedy) = if wanted.enforced.contains_key(name) {
+            let (source, remedy) = if protects_data(&wanted.desired, name, live) {
+                let command =
+                    seen.client(pod, "server", &["--local", "CONFIG", "SET", name, value]);
+                (
+                    format!(" ({})", field(name)),
+                    Remedy::inspect(KEPT, command),
+                )
+            } else if wanted.enforced.contains_key(name) {
                 (format!(" ({})", field(name)), seen.reconcile(UNDO))
             } else {
                 (

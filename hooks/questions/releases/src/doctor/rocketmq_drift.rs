@@ -4,19 +4,17 @@ use jiff::SignedDuration;
 use midships_client_tls::Validity;
 use midships_model::fields::certificates::CERTIFICATE_KEY;
 use midships_operations_rocketmq::Broker;
+use midships_operations_rocketmq::live_settings::{is_same, protects_data};
 use midships_operations_rocketmq::view::{
     BrokerSettings, NAME_SERVER_SETTING, PERMISSION_SETTING, READ_ONLY, REFUSE_UNTIL_SETTING,
 };
 
 use super::catalog::FindingKind;
-use super::finding::{Diagnosis, Remedy, UNDO};
+use super::finding::{Diagnosis, KEPT, Remedy, UNDO};
 use super::observation::ReleaseSnapshot;
 use super::rocketmq_survey::ClusterSnapshot;
 use crate::inventory::certificates;
 
-/// The broker setting for message retention. It may exceed the Helm values, because a broker that
-/// was stopped for a long time starts with a longer retention, so that unread messages survive.
-const RETENTION: &str = "fileReservedTime";
 /// Broker settings that controllers and operations change at run time, so they are not drift.
 const ASSIGNED: [&str; 5] = [
     "brokerId",
@@ -59,16 +57,14 @@ fn settings(
     found: &mut Diagnosis,
 ) {
     let Broker { pod, address, .. } = broker;
-    let update = |key, value| {
-        Remedy::fix(
-            UNDO,
-            seen.client(
-                pod,
-                "broker",
-                &["updateBrokerConfig", "-b", address, "-k", key, "-v", value],
-            ),
+    let command = |key, value| {
+        seen.client(
+            pod,
+            "broker",
+            &["updateBrokerConfig", "-b", address, "-k", key, "-v", value],
         )
     };
+    let update = |key, value| Remedy::fix(UNDO, command(key, value));
     let online = &survey.desired.broker_settings;
     let mut wanted = seen.settings("brokers", "broker.conf");
     wanted.retain(|key, value| !ASSIGNED.contains(key) && !value.contains(['$', '\\']));
@@ -78,14 +74,12 @@ fn settings(
             .map(|(key, value)| (key.as_str(), value.as_str())),
     );
     for (key, value) in wanted {
-        let Some(own) = live
-            .properties
-            .get(key)
-            .filter(|own| !is_same(key, value, own))
-        else {
+        let Some(own) = live.properties.get(key).filter(|own| !is_same(value, own)) else {
             continue;
         };
-        let remedy = if online.contains_key(key) {
+        let remedy = if protects_data(key, value, own) {
+            Remedy::inspect(KEPT, command(key, value))
+        } else if online.contains_key(key) {
             seen.reconcile(UNDO)
         } else {
             update(key, value)
@@ -123,17 +117,6 @@ fn settings(
             evidence,
             update(REFUSE_UNTIL_SETTING, "0"),
         );
-    }
-}
-
-/// Compares a broker setting with its wanted value. Brokers report values as Java prints them, so
-/// numbers are compared numerically and text ignoring case.
-fn is_same(key: &str, wanted: &str, live: &str) -> bool {
-    match (wanted.parse::<f64>(), live.parse::<f64>()) {
-        (Ok(wanted), Ok(live)) => {
-            wanted.total_cmp(&live).is_eq() || (key == RETENTION && live > wanted)
-        }
-        _ => wanted.eq_ignore_ascii_case(live),
     }
 }
 

@@ -236,7 +236,8 @@ fn helm(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
         let remedy = if let Some(command) = retry {
             // No revision has ever succeeded, so suggest an upgrade. The hooks could reject a
             // rollback too, which would leave the release locked.
-            let advice = "No revision has worked yet. Remove the cause or correct the values, then upgrade. CHARTS is the address of your charts.";
+            let advice =
+                "No revision has worked yet. Remove the cause or correct the values, then upgrade.";
             Remedy::fix(advice, command)
         } else if has_worked || seen.deployed_revision().is_none() {
             seen.roll_back(
@@ -247,7 +248,7 @@ fn helm(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
             let advice = if seen.helm.description.contains("conflict with")
                 || seen.helm.description.contains("conflicts with")
             {
-                "A field was changed by hand. Repeat the Helm command with --force-conflicts, or return to the last revision that worked."
+                "A field was changed by hand. Repeat the upgrade with --force-conflicts, or return to the last revision that worked."
             } else {
                 "Correct the values and upgrade, or return to the last revision that worked."
             };

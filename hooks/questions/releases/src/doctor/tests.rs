@@ -163,8 +163,7 @@ fn a_helm_upgrade_is_suggested_only_for_a_release_of_the_chart_itself() {
     );
     let command = with_master(&seen, full).findings.remove(0).command;
     assert!(
-        command.starts_with("helm upgrade r $CHARTS/redis-sentinel --version 0.7.0")
-            && command.contains("limits.memory=1Gi"),
+        command.starts_with("midships upgrade r --set ") && command.contains("limits.memory=1Gi"),
         "{command}"
     );
     for helm in [
@@ -193,7 +192,7 @@ fn a_failed_revision_is_kept_if_only_helm_timed_out() {
     assert!(
         judged(&seen, |_| ()).findings[0]
             .command
-            .starts_with("helm rollback r 2 ")
+            .starts_with("midships rollback r 2 ")
     );
     seen.digest = "newer".to_owned();
     set_conditions(&mut seen, 1, "False");
@@ -212,7 +211,7 @@ fn a_failed_revision_is_kept_if_only_helm_timed_out() {
         found
             .findings
             .iter()
-            .all(|finding| finding.command.starts_with("helm rollback r 1 ")),
+            .all(|finding| finding.command.starts_with("midships rollback r 1 ")),
         "{found:?}"
     );
 }

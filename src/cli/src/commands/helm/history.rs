@@ -57,11 +57,18 @@ impl History {
         let way_out = match status {
             "deployed" | "failed" | "superseded" => return Ok(()),
             "uninstalling" => format!("helm uninstall {name} -n {}", tools.namespace),
-            _ => tools.plugin_command("unlock", name),
+            _ => tools.own_command("unlock", name),
         };
         Err(problem(format!(
             "release {name} is {status}; wait for that Helm command, or if it was interrupted, run `{way_out}`"
         )))
+    }
+
+    /// The newest revision, if it has failed.
+    pub(crate) fn failed(&self) -> Option<&Value> {
+        self.revisions
+            .last()
+            .filter(|newest| newest["status"] == "failed")
     }
 
     /// The last successful revision.

@@ -237,7 +237,7 @@ impl<'a> JobLogs<'a> {
         let running = pods.iter().find(is_running).map_or_else(
             || "No hook Job is running.".to_owned(),
             |pod| {
-                let watch = self.tools.plugin_command("watch", self.release);
+                let watch = self.tools.own_command("watch", self.release);
                 format!("Job {} keeps running; follow it with `{watch}`.", job(pod))
             },
         );
@@ -298,7 +298,7 @@ fn describe(pods: &[Value]) -> String {
                 )),
                 "ErrImagePull" | "ImagePullBackOff" => Some(format!("cannot pull {image}")),
                 "CrashLoopBackOff" => Some(format!(
-                    "CrashLoopBackOff: {image} (`kubectl midships doctor` gives the cause)"
+                    "CrashLoopBackOff: {image} (`midships doctor` gives the cause)"
                 )),
                 reason => Some(format!("{reason}: {image}")),
             });

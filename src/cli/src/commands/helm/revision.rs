@@ -104,6 +104,33 @@ impl Revision {
         self.objects.iter().chain(&self.hooks).find_map(hook_input)
     }
 
+    /// The input of the hook Jobs of each subchart that has servers.
+    pub(crate) fn inputs(&self) -> Vec<HookInput> {
+        self.objects.iter().filter_map(hook_input).collect()
+    }
+
+    /// The revision's number.
+    pub(crate) fn number(&self) -> &Value {
+        &self.record["version"]
+    }
+
+    /// Whether the chart has subcharts, which Helm does not store.
+    pub(crate) fn has_subcharts(&self) -> bool {
+        let source = format!("# Source: {}/charts/", self.chart());
+        let dependencies = self.record["chart"]["metadata"]["dependencies"].as_array();
+        dependencies.is_some_and(|list| !list.is_empty())
+            || text(&self.record, "/manifest").contains(&source)
+    }
+
+    /// Whether midships has generated the chart, or one of its subcharts. Other projects have charts named redis or rabbitmq too.
+    pub(crate) fn is_generated(&self) -> bool {
+        let mut objects = self.objects.iter().chain(&self.hooks);
+        objects.any(|object| object["metadata"]["labels"]["midships/cluster"].is_string())
+            || OWN_IMAGES
+                .iter()
+                .any(|at| self.record["chart"]["values"].pointer(at).is_some())
+    }
+
     /// The Jobs among the hooks.
     pub(crate) fn jobs(&self) -> impl Iterator<Item = &Value> {
         self.hooks.iter().filter(|hook| hook["kind"] == "Job")

@@ -32,6 +32,8 @@ pub(crate) struct ClusterCommandBuilder {
     /// The kubeconfig context. `None` when running in a pod with its service account token.
     pub context: Option<String>,
     pub namespace: String,
+    /// Whether Helm has server-side apply, which came with version 4.
+    pub has_server_side_apply: bool,
 }
 
 impl ClusterCommandBuilder {
@@ -44,7 +46,17 @@ impl ClusterCommandBuilder {
                 "{name} is set, but kubectl ignores it and could use another cluster or identity than Helm; unset it, and use a kubeconfig"
             )));
         }
-        let version = output(Command::new("helm").args(["version", "--short"]))?;
+        let (version, current) = together(
+            || output(Command::new("helm").args(["version", "--short"])),
+            || {
+                let mut kubectl = Command::new("kubectl");
+                if let Some(path) = &options.kubeconfig {
+                    kubectl.arg("--kubeconfig").arg(path);
+                }
+                try_output(kubectl.args(["config", "current-context"]))
+            },
+        );
+        let version = version?;
         if &numbers(&version)[..] < OLDEST_HELM {
             return Err(problem(format!(
                 "Helm {version} is too old; install Helm 3.14 or later"
@@ -60,9 +72,10 @@ impl ClusterCommandBuilder {
             kubeconfig: options.kubeconfig.clone(),
             context: options.kube_context.clone().filter(|name| !name.is_empty()),
             namespace: options.namespace.clone().unwrap_or_default(),
+            has_server_side_apply: numbers(&version).first() > Some(&3),
         };
         if tools.context.is_none() {
-            match try_output(tools.kubectl().args(["config", "current-context"]))? {
+            match current? {
                 Ok(context) => tools.context = Some(context),
                 Err(_) if env::var_os("KUBERNETES_SERVICE_HOST").is_some() => {}
                 Err(why) => {
@@ -130,11 +143,11 @@ impl ClusterCommandBuilder {
         Ok(items(json(get.args(arguments))?["items"].take()))
     }
 
-    /// Formats a `kubectl midships` command for the user to paste into a shell.
-    pub(crate) fn plugin_command(&self, verb: &str, release: &str) -> String {
-        let mut kubectl = Command::new("kubectl");
-        self.add_cluster_flags(kubectl.args(["midships", verb, release]), "--context");
-        shell_command_line(&kubectl)
+    /// Formats a `midships` command for the user to paste into a shell.
+    pub(crate) fn own_command(&self, verb: &str, release: &str) -> String {
+        let mut midships = Command::new("midships");
+        self.add_cluster_flags(midships.args([verb, release]), "--context");
+        shell_command_line(&midships)
     }
 
     fn add_cluster_flags(&self, command: &mut Command, context_flag: &str) {
@@ -148,6 +161,22 @@ impl ClusterCommandBuilder {
             command.arg("--kubeconfig").arg(path);
         }
     }
+}
+
+/// Runs two tasks at once. Helm and kubectl spend most of their time starting and waiting for the API server.
+pub(crate) fn together<A, B: Send>(
+    first: impl FnOnce() -> A,
+    second: impl FnOnce() -> B + Send,
+) -> (A, B) {
+    std::thread::scope(|scope| {
+        let second = scope.spawn(second);
+        (
+            first(),
+            second
+                .join()
+                .unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
+        )
+    })
 }
 
 /// Creates an error about a release. The message must state the problem and its fix.

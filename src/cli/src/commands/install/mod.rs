@@ -26,14 +26,14 @@ use super::helm::tools::{
     ClusterCommandBuilder, ReadableValues, add_values, output, parse_json_output, problem,
     shell_command_line, try_output,
 };
-use super::helm::{history, interrupt, progress};
+use super::helm::{interrupt, progress};
 use super::offering::read_valid_offering;
 use super::output::shell_word;
 use super::{CommandOutcome, Error, OutputSnafu, ReadSnafu, WriteSnafu, package, write};
 use crate::arguments::InstallOptions;
 use crate::printer::Printer;
 
-/// Installs or upgrades the release, then prints its notes and the plain Helm commands to standard output.
+/// Installs the release, then prints its notes and the plain Helm command to standard output.
 ///
 /// # Errors
 /// When an input is refused, the release may not be changed, or a program fails.
@@ -63,7 +63,7 @@ pub(crate) fn run(
     if matches!(existing, ReleaseState::None { .. }) {
         storage::check(&tools, &planned)?;
     }
-    let is_needed = plan.is_needed(&planned, printer)?;
+    let is_needed = plan.is_needed(&planned, scratch.path(), printer)?;
     let mut shown = plan.without_values(&delivery.chart(options));
     shown.args(&delivery.flags);
     let shown = secrets::command_line(shown, &options.values, &options.flags);
@@ -91,7 +91,7 @@ pub(crate) fn run(
         if !run.has_succeeded {
             return Err(problem(format!(
                 "Helm failed; see its error above, and `{}`. Fix the cause and run this command again",
-                tools.plugin_command("doctor", name)
+                tools.own_command("doctor", name)
             )));
         }
     } else {
@@ -207,9 +207,13 @@ impl InstallPlan<'_> {
         })?)
     }
 
-    /// Whether Helm needs to run. Fails if the upgrade would make a change that the user has not
-    /// asked for.
-    fn is_needed(&self, planned: &Value, printer: &mut Printer<'_>) -> Result<bool, Error> {
+    /// Whether Helm needs to run. Fails if the release exists with other values.
+    fn is_needed(
+        &self,
+        planned: &Value,
+        scratch: &Path,
+        printer: &mut Printer<'_>,
+    ) -> Result<bool, Error> {
         let name = &self.options.release;
         let deployed = match self.existing {
             ReleaseState::None { .. } => return Ok(true),
@@ -221,28 +225,35 @@ impl InstallPlan<'_> {
             }
             ReleaseState::Deployed(deployed) => deployed,
         };
-        if let Some(failed) = &deployed.failed {
-            let named = history::paths_set_by(&self.options.values, &self.options.flags);
-            history::require_no_revert(
-                name,
-                [&deployed.supplied, failed, &planned["config"]],
-                &named,
-            )?;
-        }
         let changes = deployed.changes(planned).join(", ");
         if changes.is_empty() {
             printer.note(format_args!(
                 "Release {name} is installed with these values; nothing to change. To check its health, run `{}`",
-                self.tools.plugin_command("doctor", name)
+                self.tools.own_command("doctor", name)
             ));
-        } else if self.options.upgrade {
-            printer.note(format_args!("Changing {changes}"));
-        } else {
-            return Err(problem(format!(
-                "release {name} exists, and differs in: {changes}. Pass --upgrade to change it and keep its other values, or choose another name"
-            )));
+            return Ok(false);
         }
-        Ok(!changes.is_empty())
+        let mut upgrade = self.tools.own_command("upgrade", name);
+        if deployed.needs_chart(planned) {
+            // Only this command can make a chart and its image available, which changes no release.
+            if !self.options.dry_run {
+                self.delivery.deliver(scratch, printer)?;
+            }
+            let flags = self.delivery.flags.iter().map(shell_word);
+            let words = [
+                "--chart".to_owned(),
+                shell_word(self.delivery.chart(self.options)),
+            ];
+            upgrade = [upgrade]
+                .into_iter()
+                .chain(words)
+                .chain(flags)
+                .collect::<Vec<_>>()
+                .join(" ");
+        }
+        Err(problem(format!(
+            "release {name} exists, and differs in: {changes}. To change it, add your values to `{upgrade}`. Or choose another name"
+        )))
     }
 
     fn next_steps(&self) -> String {

@@ -25,11 +25,11 @@ pub(crate) struct DeployedRevision {
     /// The chart version that is to be installed.
     wanted_version: String,
     /// The values that the user has supplied.
-    pub supplied: Value,
+    supplied: Value,
     /// The supplied values merged with the chart's defaults.
     computed: Value,
-    /// The user-supplied values of the newest Helm revision, if that revision has failed.
-    pub failed: Option<Value>,
+    /// Whether a later revision has failed.
+    has_failed: bool,
 }
 
 impl ReleaseState {
@@ -68,9 +68,7 @@ impl ReleaseState {
             wanted_version: options.chart_version.clone(),
             supplied: values(base, &[])?,
             computed,
-            failed: (newest["status"] != "deployed")
-                .then(|| values(newest, &[]))
-                .transpose()?,
+            has_failed: newest["status"] != "deployed",
         })))
     }
 }
@@ -108,33 +106,41 @@ fn own_version(revision: &Value, is_ours: bool, options: &InstallOptions) -> Res
             "midships"
         };
         return Err(problem(format!(
-            "release {name} has chart version {version}, which is newer than {source} {wanted}; use {source} {version} or later, or go back with `helm rollback`"
+            "release {name} has chart version {version}, which is newer than {source} {wanted}; use {source} {version} or later, or go back with `midships rollback`"
         )));
     }
     Ok(version.to_owned())
 }
 
 impl DeployedRevision {
+    fn changed_images(&self, planned: &Value) -> Vec<String> {
+        let is_changed = |at: &str, key| {
+            let at = format!("{at}/{key}");
+            let default = || planned["chart"]["values"].pointer(&at);
+            planned["config"].pointer(&at).or_else(default) != self.computed.pointer(&at)
+        };
+        let changed = OWN_IMAGES
+            .into_iter()
+            .filter(|at| is_changed(at, "repository") || is_changed(at, "tag"));
+        changed.map(|at| at[1..].replace('/', ".")).collect()
+    }
+
+    /// Whether the changes need another chart than the release has.
+    pub(crate) fn needs_chart(&self, planned: &Value) -> bool {
+        self.version != self.wanted_version || !self.changed_images(planned).is_empty()
+    }
+
     /// Lists the changes of an upgrade, given the release from its dry run.
     pub(crate) fn changes(&self, planned: &Value) -> Vec<String> {
         let mut changes = differing_paths(&self.supplied, &planned["config"]);
-        for at in OWN_IMAGES {
-            let is_changed = |key| {
-                let at = format!("{at}/{key}");
-                let default = || planned["chart"]["values"].pointer(&at);
-                planned["config"].pointer(&at).or_else(default) != self.computed.pointer(&at)
-            };
-            if is_changed("repository") || is_changed("tag") {
-                changes.push(at[1..].replace('/', "."));
-            }
-        }
+        changes.extend(self.changed_images(planned));
         if self.version != self.wanted_version {
             changes.push(format!(
                 "chart version ({} to {})",
                 self.version, self.wanted_version
             ));
         }
-        if self.failed.is_some() {
+        if self.has_failed {
             changes.push("status (the last upgrade has failed)".to_owned());
         }
         changes
@@ -149,13 +155,13 @@ mod tests {
 
     const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-    fn deployed(supplied: Value, failed: Option<Value>) -> DeployedRevision {
+    fn deployed(supplied: Value) -> DeployedRevision {
         DeployedRevision {
             version: VERSION.to_owned(),
             wanted_version: VERSION.to_owned(),
             supplied,
             computed: json!({"hook": {"image": {"repository": "r", "tag": "1"}}}),
-            failed,
+            has_failed: false,
         }
     }
 
@@ -165,7 +171,7 @@ mod tests {
 
     #[test]
     fn changes_name_values_the_image_and_the_version() {
-        let mut release = deployed(Value::Null, None);
+        let mut release = deployed(Value::Null);
         assert!(release.changes(&planned(&json!({}), "1")).is_empty());
         let values = json!({"shards": {"count": 4}, "labels": {}, "version": null});
         assert_eq!(
@@ -181,7 +187,7 @@ mod tests {
     #[test]
     fn an_image_that_the_user_has_set_hides_a_new_default() {
         let values = json!({"hook": {"image": {"tag": "1"}}});
-        let release = deployed(values.clone(), None);
+        let release = deployed(values.clone());
         assert!(release.changes(&planned(&values, "2")).is_empty());
     }
 }

@@ -17,7 +17,7 @@ use crate::commands::helm::revision::Revision;
 use crate::commands::helm::tools::text;
 
 /// A revision's supplied values, merged with its chart's defaults.
-fn computed(revision: &Revision) -> Result<Value, Error> {
+pub(crate) fn computed(revision: &Revision) -> Result<Value, Error> {
     let supplied = json!(revision.supplied().as_object().cloned().unwrap_or_default());
     merged(&[
         &write_yaml(&revision.record["chart"]["values"]),
@@ -29,19 +29,34 @@ fn computed(revision: &Revision) -> Result<Value, Error> {
 pub(crate) fn of_values(old: &Revision, new: &Revision) -> Result<UpgradePreview, Error> {
     let mut preview = UpgradePreview::default();
     let values = [computed(old)?, computed(new)?];
-    match old.input().zip(new.input()) {
-        // The hook's input has the values of the base chart, also for an offering.
-        Some((old, new)) => preview.assess(
-            &new.desired.chart,
-            [&old.desired.chart_version, &new.desired.chart_version],
-            [&old.desired.values.clone(), &new.desired.values.clone()],
-        ),
-        None => preview.assess(
+    // The hook's input has the values of the base chart, also for an offering or a subchart.
+    let (before, after) = (old.inputs(), new.inputs());
+    let pairs = after.iter().filter_map(|new| {
+        let is_same = |old: &&HookInput| old.desired.full_name == new.desired.full_name;
+        Some((before.iter().find(is_same)?.clone(), new.clone()))
+    });
+    let mut pairs: Vec<_> = pairs.collect();
+    if pairs.is_empty() {
+        pairs.extend(old.input().zip(new.input()));
+    }
+    let mut is_complete = true;
+    for (old, new) in pairs.iter().map(|(old, new)| (&old.desired, &new.desired)) {
+        preview.is_assessed = false;
+        preview.assess(
+            &new.chart,
+            [&old.chart_version, &new.chart_version],
+            [&old.values, &new.values],
+        );
+        is_complete &= preview.is_assessed;
+    }
+    if pairs.is_empty() {
+        preview.assess(
             new.chart(),
             [old.version(), new.version()],
             values.each_ref(),
-        ),
+        );
     }
+    preview.is_assessed &= is_complete;
     preview.add_other_changes(&values[0], &values[1]);
     let versions = [old, new].map(|revision| json!({ "chart version": revision.version() }));
     preview.add_other_changes(&versions[0], &versions[1]);
@@ -82,7 +97,7 @@ pub(crate) fn add_objects(
     let edited = manifests::edited_by_hand(live);
     if !edited.is_empty() {
         preview.notes.push(format!(
-            "The pod template of {} was edited outside Helm. Helm reverts the fields that the chart sets, or reports a conflict.",
+            "The pod template of {} was edited outside Helm. Helm reverts the fields that the chart sets, or reports a conflict unless you pass --force-conflicts.",
             edited.iter().map(|set| text(set, "/metadata/name")).collect::<Vec<_>>().join(", ")
         ));
         due.extend(manifests::pods(&edited).into_keys());
@@ -114,6 +129,7 @@ pub(crate) fn add_objects(
         }
     }
     preview.pods = Some(pods);
+    preview.changed_objects = manifests::changed(&old.objects, &new.objects);
     preview.delete(manifests::deleted(&old.objects, &new.objects));
 }
 

@@ -1,151 +1,147 @@
 //! Previews and runs `helm upgrade` for a release that Helm manages.
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
-use std::thread;
+use std::process::Command;
 
-use midships_generate::{Masker, has_secret};
+use midships_generate::{ChangePreview, Masker, UpgradeSide, change, has_secret, write_yaml};
 use midships_model::version::numbers;
 use serde_json::{Value, json};
 
 use super::kept_defaults::KeptDefaults;
-use super::managed::AppliedChart;
+use super::managed::{given_values, merged};
 use super::preview::UpgradePreview;
-use super::{chart, effects, manifests, plan};
+use super::release::{StoredRelease, helm_error};
+use super::{chart, effects, manifests};
 use crate::arguments::UpgradeOptions;
-use crate::commands::Error;
-use crate::commands::helm::history::{self, History};
-use crate::commands::helm::progress::{HelmRun, without_time};
+use crate::commands::helm::history;
 use crate::commands::helm::revision::Revision;
 use crate::commands::helm::secrets;
 use crate::commands::helm::tools::{
-    ClusterCommandBuilder, ReadableValues, add_values, parse_json_output, problem, registry_flags,
-    try_output,
+    ReadableValues, add_values, parse_json_output, problem, registry_flags, together, try_output,
 };
 use crate::commands::output::shell_word;
+use crate::commands::{Error, read_text};
 use crate::printer::Printer;
 use crate::set_values::{self, SetFlagAssignment};
 
-/// The minutes that Helm waits beyond a Job's deadline, so that the Job reports its own failure.
-const TIMEOUT_MARGIN: u64 = 2;
-/// The deadline that is assumed for a chart without Jobs.
-const DEFAULT_SECONDS: u64 = 15 * 60;
 /// How many signs of a post-renderer a message lists.
 const MAX_EDITS: usize = 3;
 
-/// An upgrade of a release, with everything that was read about it.
+/// An upgrade of a release.
 pub(crate) struct HelmUpgrade<'a> {
     options: &'a UpgradeOptions,
-    tools: &'a ClusterCommandBuilder,
-    history: History,
-    /// The chart in the cluster, unless it has no servers.
-    live: Option<AppliedChart>,
-    /// The revision whose manifests are in the cluster. It can be a failed one.
-    applied: Revision,
-    /// The last successful revision, whose values Helm reuses, if `applied` is a later one.
-    reused: Option<Revision>,
-    scratch: &'a Path,
+    release: &'a StoredRelease<'a>,
     /// The chart to upgrade to.
     chart: PathBuf,
 }
 
 impl<'a> HelmUpgrade<'a> {
-    /// Finds the applied revision, starting from the newest one, and puts the charts into `scratch`.
+    /// Puts the stored chart and the new one on disk.
     pub(crate) fn prepare(
         options: &'a UpgradeOptions,
-        tools: &'a ClusterCommandBuilder,
-        (history, newest): (History, Revision),
-        live: Option<AppliedChart>,
-        scratch: &'a Path,
+        release: &'a StoredRelease<'a>,
     ) -> Result<Self, Error> {
-        let stored = |entry: &Value| Revision::stored(tools, &options.release, &entry["revision"]);
-        let successful = history.successful();
-        let is_successful = |revision: &Revision| {
-            successful.is_some_and(|entry| entry["revision"] == revision.record["version"])
-        };
-        // A revision counts as applied unless the cluster has the hook input of another one.
-        let is_applied = |revision: &Revision| match (&live, revision.input()) {
-            (Some(live), Some(own)) => {
-                (&live.input.text, live.input.revision) == (&own.text, own.revision)
-            }
-            _ => true,
-        };
-        let (mut applied, mut older) = (newest, history.revisions.iter().rev().skip(1));
-        while !is_successful(&applied)
-            && !is_applied(&applied)
-            && let Some(entry) = older.next()
-        {
-            applied = stored(entry)?;
-        }
-        let reused = successful
-            .filter(|_| !is_successful(&applied))
-            .map(stored)
-            .transpose()?;
-        let mut chart = scratch.join("stored");
-        chart::write_stored(&applied, &chart)?;
-        if let Some(reference) = chart::reference(options, applied.chart()) {
-            chart = chart::fetch(&reference, options, &scratch.join("pulled"))?;
+        let mut chart = release.scratch.join("stored");
+        chart::write_stored(&release.applied, &chart)?;
+        if let Some(reference) = chart::reference(options, release.applied.chart()) {
+            chart = chart::fetch(&reference, options, &release.scratch.join("pulled"))?;
         }
         Ok(Self {
             options,
-            tools,
-            history,
-            live,
-            applied,
-            reused,
-            scratch,
+            release,
             chart,
         })
     }
 
-    /// The prefix of the names of the release's pods.
-    pub(crate) fn pod_prefix(&self) -> String {
-        let full_name = self.live.as_ref().map(|live| &live.input.desired.full_name);
-        full_name.map_or_else(String::new, |name| format!("{name}-"))
-    }
-
-    /// Fills in the preview, and returns the planned revision. An error is a reason to refuse the upgrade.
+    /// Returns the preview and the planned revision. An error is a reason to refuse the upgrade.
     pub(crate) fn preview(
         &self,
-        preview: &mut UpgradePreview,
         printer: &mut Printer<'_>,
-    ) -> Result<Revision, Error> {
-        let options = self.options;
-        let (planned, edits) = thread::scope(|scope| {
-            let edits = scope.spawn(|| self.compare_rendering());
-            (self.plan_keeping_defaults(), edits.join())
-        });
-        let (planned, kept) = planned?;
+    ) -> Result<(UpgradePreview, Revision), Error> {
+        let (options, release) = (self.options, self.release);
+        let (planned, (edits, workloads)) = together(
+            || self.plan_keeping_defaults(),
+            || together(|| self.compare_rendering(), || release.workloads()),
+        );
+        let (planned, kept) = planned.map_err(|refusal| self.findings().unwrap_or(refusal))?;
         self.require_same_chart(&planned)?;
-        if let Some(reused) = &self.reused {
-            let named = history::paths_set_by(&options.values, &options.flags);
-            history::require_no_revert(
-                &options.release,
-                [
-                    reused.supplied(),
-                    self.applied.supplied(),
-                    planned.supplied(),
-                ],
-                &named,
-            )?;
+        let named = history::paths_set_by(&options.values, &options.flags);
+        if let Some(reused) = release.reused.as_ref().filter(|_| !options.reset_values) {
+            let values = [reused, &release.applied, &planned].map(Revision::supplied);
+            history::require_no_revert(&options.apply.release, values, &named)?;
         }
-        let edits = edits.map_err(|_| {
-            problem("the search for a post-renderer has crashed; use Helm itself")
-        })??;
+        let edits = edits?;
         self.require_whole_lists(&planned)?;
-        *preview = effects::of_values(&self.applied, &planned)?;
-        preview.notes.extend(edits);
+        let mut preview = release.preview(&planned, &workloads?)?;
+        preview
+            .notes
+            .extend(edits.into_iter().chain(self.describe_unnamed(&named)));
+        preview.helm_command = Some(self.equivalent_command(&planned, kept.as_ref()));
         preview.keep_defaults(kept);
-        self.describe_failure(&planned, preview)?;
-        let selector = format!("--selector=app.kubernetes.io/instance={}", options.release);
-        let live = self
-            .tools
-            .list(&["statefulsets,pods", &selector, "--show-managed-fields"])?;
-        effects::add_objects(&self.applied, &planned, &live, preview);
-        preview.helm_command =
-            Some(self.equivalent_command(&planned, preview.kept_defaults.as_ref()));
-        self.describe_plan(&planned, preview, printer);
-        Ok(planned)
+        release.describe_plan(&planned, &mut preview, printer);
+        Ok((preview, planned))
+    }
+
+    /// Whether the values files can be read again, unlike a pipe.
+    fn has_regular_files(&self) -> bool {
+        self.options.values.iter().all(|path| path.is_file())
+    }
+
+    /// A note about the stored values that the user's files lack. `helm upgrade --values` would drop them.
+    fn describe_unnamed(&self, named: &[String]) -> Option<String> {
+        if self.options.values.is_empty() || self.options.reset_values || !self.has_regular_files()
+        {
+            return None;
+        }
+        let mut paths = history::differing_paths(&Value::Null, self.release.applied.supplied());
+        paths.retain(|path| {
+            !named
+                .iter()
+                .any(|it| format!("{path}.").starts_with(&format!("{it}.")))
+        });
+        (!paths.is_empty()).then(|| {
+            format!("These stored values are not in your file, and stay unless you pass --reset-values: {}", paths.join(", "))
+        })
+    }
+
+    /// The findings of `midships check` for values that Helm has refused, because Helm's own report of a schema has no hints.
+    fn findings(&self) -> Option<Error> {
+        let (options, applied) = (self.options, &self.release.applied);
+        let is_own_chart = applied.version() == env!("CARGO_PKG_VERSION")
+            && chart::reference(options, "").is_none();
+        if !is_own_chart || !self.has_regular_files() {
+            return None;
+        }
+        let old = effects::computed(applied).ok()?;
+        let base = if options.reset_values {
+            &applied.record["chart"]["values"]
+        } else {
+            &old
+        };
+        let files: Result<Vec<_>, _> = options.values.iter().map(|path| read_text(path)).collect();
+        let given = given_values(&files.ok()?, &options.flags, base).ok()?;
+        let new = merged(&[&write_yaml(base), &write_yaml(&given)]).ok()?;
+        let ChangePreview::Refused(UpgradeSide::New, findings) =
+            change(applied.chart(), &write_yaml(&old), &write_yaml(&new)).ok()?
+        else {
+            return None;
+        };
+        Some(problem(
+            findings
+                .iter()
+                .map(ToString::to_string)
+                .collect::<Vec<_>>()
+                .join("\n"),
+        ))
+    }
+
+    /// Helm's flag that says what becomes of the stored values.
+    fn stored_values_flag(&self) -> &'static str {
+        if self.options.reset_values {
+            "--reset-values"
+        } else {
+            "--reset-then-reuse-values"
+        }
     }
 
     /// Renders the upgrade. If the chart refuses because a default has changed, this adds the values that the refusal names, and
@@ -153,7 +149,7 @@ impl<'a> HelmUpgrade<'a> {
     fn plan_keeping_defaults(&self) -> Result<(Revision, Option<KeptDefaults>), Error> {
         let values = ReadableValues::new(&self.options.values)?;
         let render = |first: &[PathBuf]| {
-            let mut helm = self.helm(&self.chart, "--reset-then-reuse-values");
+            let mut helm = self.helm(&self.chart, self.stored_values_flag());
             add_values(
                 &mut helm,
                 &[first, &values.paths].concat(),
@@ -168,53 +164,17 @@ impl<'a> HelmUpgrade<'a> {
         let Some(kept) = KeptDefaults::read(&refusal.to_string()) else {
             return Err(refusal);
         };
-        let file = self.scratch.join("kept.json");
+        let file = self.release.scratch.join("kept.json");
         chart::write_json(&file, &kept.values)?;
         Ok((render(&[file])?, Some(kept)))
-    }
-
-    /// Adds the plan of the pre-upgrade Job. `plan` reproduces the Job only for running servers that keep their volumes.
-    fn describe_plan(
-        &self,
-        planned: &Revision,
-        preview: &mut UpgradePreview,
-        printer: &mut Printer<'_>,
-    ) {
-        let is_wanted =
-            !self.options.skip_plan && (preview.predicted.is_empty() || preview.is_uncertain);
-        let (true, Some(live), Some(new)) = (is_wanted, &self.live, planned.input()) else {
-            return;
-        };
-        let old = &live.input;
-        let plan = if old.desired.is_stopped() || new.desired.is_stopped() {
-            Err(problem(
-                "it makes other checks for a release that stops or is stopped",
-            ))
-        } else if preview.replaces_volumes() {
-            Err(problem("it makes other checks before it replaces volumes"))
-        } else {
-            printer.note("Planning the pre-upgrade Job");
-            plan::run(self.tools, planned, &live.object, self.scratch)
-        };
-        match plan {
-            Ok(plan) => preview.plan = plan,
-            Err(why) => preview
-                .notes
-                .push(format!("The pre-upgrade Job was not planned: {why}")),
-        }
-        // Unlike `plan`, the Job tolerates a Secret that the upgrade creates, and restarts that a new chart does not need.
-        if let Some(plan) = &mut preview.plan {
-            plan.is_certain &= !new.rendering.creates_secrets
-                && old.desired.chart_version == new.desired.chart_version;
-        }
     }
 
     /// The start of a `helm upgrade` command, with the user's post-renderer.
     fn helm(&self, chart: impl AsRef<Path>, values: &str) -> Command {
         let options = self.options;
-        let mut helm = self.tools.helm(&[
+        let mut helm = self.release.tools.helm(&[
             "upgrade",
-            &options.release,
+            &options.apply.release,
             &chart.as_ref().to_string_lossy(),
             values,
         ]);
@@ -233,7 +193,7 @@ impl<'a> HelmUpgrade<'a> {
 
     /// The start of a `helm upgrade` command that has exactly the values of a revision.
     fn helm_with(&self, chart: &Path, revision: &Revision, file: &str) -> Result<Command, Error> {
-        let (file, values) = (self.scratch.join(file), revision.supplied());
+        let (file, values) = (self.release.scratch.join(file), revision.supplied());
         chart::write_json(
             &file,
             &json!(values.as_object().cloned().unwrap_or_default()),
@@ -246,8 +206,11 @@ impl<'a> HelmUpgrade<'a> {
     /// Helm does not record a post-renderer, so this compares the stored manifests with a new rendering of the same chart and values.
     /// If the user has said what to do about a post-renderer, a difference is returned as a note.
     fn compare_rendering(&self) -> Result<Option<String>, Error> {
-        let mut helm =
-            self.helm_with(&self.scratch.join("stored"), &self.applied, "applied.json")?;
+        let mut helm = self.helm_with(
+            &self.release.scratch.join("stored"),
+            &self.release.applied,
+            "applied.json",
+        )?;
         let which = if self.options.post_renderer.is_some() {
             "another"
         } else {
@@ -255,7 +218,8 @@ impl<'a> HelmUpgrade<'a> {
         };
         let evidence = match self.dry_run(&mut helm) {
             Ok(rendered) => {
-                match manifests::edits(&self.applied.objects, &rendered.objects).as_slice() {
+                match manifests::edits(&self.release.applied.objects, &rendered.objects).as_slice()
+                {
                     [] => return Ok(None),
                     edits => format!(
                         "seems to have used {which} post-renderer: {}",
@@ -267,7 +231,7 @@ impl<'a> HelmUpgrade<'a> {
                 "may have used {which} post-renderer, because its values cannot be rendered again ({why})"
             ),
         };
-        let number = &self.applied.record["version"];
+        let number = &self.release.applied.record["version"];
         if self.options.post_renderer.is_some() || self.options.no_post_renderer {
             return Ok(Some(format!(
                 "Revision {number} {evidence}. This upgrade undoes that."
@@ -291,7 +255,9 @@ impl<'a> HelmUpgrade<'a> {
             .filter(SetFlagAssignment::has_index)
             .map(|setting| setting.field())
             .collect();
-        for (path, sides) in history::differences(self.applied.supplied(), planned.supplied()) {
+        for (path, sides) in
+            history::differences(self.release.applied.supplied(), planned.supplied())
+        {
             let [Some(Value::Array(old)), Some(Value::Array(new))] = sides else {
                 continue;
             };
@@ -314,8 +280,8 @@ impl<'a> HelmUpgrade<'a> {
 
     fn require_same_chart(&self, planned: &Revision) -> Result<(), Error> {
         let (chart, old, new) = (
-            self.applied.chart(),
-            self.applied.version(),
+            self.release.applied.chart(),
+            self.release.applied.version(),
             planned.version(),
         );
         if planned.chart() != chart {
@@ -326,54 +292,10 @@ impl<'a> HelmUpgrade<'a> {
         }
         if numbers(new) < numbers(old) {
             return Err(problem(format!(
-                "chart version {new} is older than the release's {old}; go back with `helm rollback`"
+                "chart version {new} is older than the release's {old}; go back with `midships rollback`"
             )));
         }
         Ok(())
-    }
-
-    /// Accounts for a failed last revision, whose work may be unfinished although its manifests are applied.
-    fn describe_failure(
-        &self,
-        planned: &Revision,
-        preview: &mut UpgradePreview,
-    ) -> Result<(), Error> {
-        let Some(failed) = self
-            .history
-            .revisions
-            .last()
-            .filter(|newest| newest["status"] == "failed")
-        else {
-            return Ok(());
-        };
-        // The Job compares with the servers, which may be between two revisions.
-        preview.is_uncertain = true;
-        preview.notes.push(format!(
-            "Revision {} has failed. The changes are relative to revision {}, whose manifests are applied.",
-            failed["revision"], self.applied.record["version"]
-        ));
-        if let Some(successful) = &self.reused {
-            preview.add_risks_of(effects::of_values(successful, planned)?);
-        } else if self.history.successful().is_none() {
-            preview.is_assessed = false;
-            preview.notes.push(
-                "No revision has succeeded, so this repeats the install, with all its risks."
-                    .to_owned(),
-            );
-        }
-        Ok(())
-    }
-
-    /// How long Helm waits for each Job. By default, that is until the Job has reached its own deadline.
-    fn timeout(&self, planned: &Revision) -> String {
-        let deadlines = planned
-            .jobs()
-            .filter_map(|job| job["spec"]["activeDeadlineSeconds"].as_u64());
-        let minutes = deadlines.max().unwrap_or(DEFAULT_SECONDS).div_ceil(60) + TIMEOUT_MARGIN;
-        self.options
-            .timeout
-            .clone()
-            .unwrap_or_else(|| format!("{minutes}m"))
     }
 
     fn equivalent_command(&self, planned: &Revision, kept: Option<&KeptDefaults>) -> String {
@@ -383,14 +305,14 @@ impl<'a> HelmUpgrade<'a> {
             chart::reference(options, name).filter(|it| !has_secret("", &it.as_str().into()));
         let mut helm = self.helm(
             reference.as_deref().unwrap_or(CHART),
-            "--reset-then-reuse-values",
+            self.stored_values_flag(),
         );
         helm.args(registry_flags(
             Some(planned.version()),
             options.plain_http,
             options.ca_file.as_deref(),
         ));
-        helm.args(["--timeout", &self.timeout(planned)]);
+        self.release.add_flags(&mut helm, planned);
         let none = json!({});
         for (path, [_, value]) in
             history::differences(&none, kept.map_or(&none, |kept| &kept.values))
@@ -421,24 +343,24 @@ impl<'a> HelmUpgrade<'a> {
 
     /// Fails unless Helm has stored the values of the preview.
     fn require_applied(&self, planned: &Revision) -> Result<(), Error> {
-        let (name, number) = (&self.options.release, &planned.record["version"]);
-        let applied = Revision::stored(self.tools, name, number)?;
+        let (name, number) = (&self.options.apply.release, &planned.record["version"]);
+        let applied = Revision::stored(self.release.tools, name, number)?;
         let paths = history::differing_paths(planned.supplied(), applied.supplied());
         if paths.is_empty() {
             return Ok(());
         }
         Err(problem(format!(
-            "revision {number} differs from the preview in {}. Check it with `helm get values`, and go back with `helm rollback {name} {} -n {}`",
+            "revision {number} differs from the preview in {}. Check it with `helm get values`, and go back with `midships rollback {name} {} -n {}`",
             paths.join(", "),
-            self.applied.record["version"],
-            self.tools.namespace
+            self.release.applied.record["version"],
+            self.release.tools.namespace
         )))
     }
 
     /// Masks the secrets that an error of Helm quotes from the stored or the new values.
     fn masked(&self, error: &str, planned: &Value) -> String {
         let mut masker = secrets::masker(&self.options.values, &self.options.flags);
-        for values in [self.applied.supplied(), planned] {
+        for values in [self.release.applied.supplied(), planned] {
             drop(masker.value("", values));
         }
         masker.message(helm_error(error))
@@ -454,63 +376,16 @@ impl<'a> HelmUpgrade<'a> {
 
     /// Runs Helm with the values of the preview, whatever has happened to the user's files since.
     pub(crate) fn apply(&self, planned: &Revision, printer: &mut Printer<'_>) -> Result<(), Error> {
-        let (tools, name) = (self.tools, self.options.release.as_str());
         let mut helm = self.helm_with(&self.chart, planned, "planned.json")?;
-        helm.args(["--timeout", &self.timeout(planned)])
-            .stdout(Stdio::null());
-        let unchanged = || {
-            if History::read(tools, name)? == self.history {
-                return Ok(());
-            }
-            Err(problem(format!(
-                "someone else has changed release {name} since the preview, so nothing was changed; run this command again"
-            )))
-        };
-        let run = HelmRun::follow(
-            &mut helm,
-            tools,
-            (name, &planned.hook_jobs()),
-            &unchanged,
-            printer,
-        )?;
-        let errors = run.errors;
-        if !run.has_succeeded {
-            let mut lines = run.job_failure;
-            if lines.is_empty() {
-                lines.push(self.masked(&errors, planned.supplied()));
-            }
-            return Err(problem(format!(
-                "the upgrade has failed:\n  {}\nFor the state of the release, run `{}`",
-                lines.join("\n  "),
-                tools.plugin_command("doctor", name)
-            )));
-        }
+        let masked = |errors: &str| self.masked(errors, planned.supplied());
+        self.release
+            .run_helm(&mut helm, ("upgrade", planned), &masked, printer)?;
         self.require_applied(planned)?;
-        // A short Job can end before its log is followed. Helm 4 prints such a log as one quoted line.
-        let errors = errors.replace("\\n", "\n").replace("\\\"", "\"");
-        let warnings = errors
-            .lines()
-            .filter_map(|line| line.get(line.find("WARNING")?..))
-            .map(without_time);
-        warnings
-            .filter(|line| !run.shown.contains(*line))
-            .for_each(|line| printer.note(line));
         printer.note(format_args!(
-            "Release {name} is upgraded to revision {}.",
-            planned.record["version"]
+            "Release {} is upgraded to revision {}.",
+            self.options.apply.release,
+            planned.number()
         ));
         Ok(())
     }
-}
-
-/// Helm's error, without its prefixes and the position in the chart's templates.
-fn helm_error(errors: &str) -> &str {
-    let error = errors
-        .split_once("Error: ")
-        .map_or(errors, |(_, error)| error);
-    let error = error.trim_start_matches("UPGRADE FAILED: ");
-    let message = error
-        .strip_prefix("execution error at (")
-        .and_then(|rest| rest.split_once("): "));
-    message.map_or(error, |(_, message)| message).trim()
 }

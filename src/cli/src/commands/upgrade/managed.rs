@@ -7,10 +7,13 @@ use midships_model::input::HookInput;
 use serde_json::{Value, json};
 
 use super::preview::UpgradePreview;
-use crate::arguments::UpgradeOptions;
+use crate::arguments::{SetFlags, UpgradeOptions};
+use crate::commands::helm::history::differences;
 use crate::commands::helm::revision::{Revision, hook_input};
 use crate::commands::helm::tools::{ClusterCommandBuilder, problem, text};
 use crate::commands::{Error, read_text, set_flags};
+
+const GLOBAL: &str = "global";
 
 /// One midships chart of a release, as it is applied in the cluster.
 pub(crate) struct AppliedChart {
@@ -87,20 +90,17 @@ pub(crate) fn preview(
             "the chart version of this release belongs to {owner}; change it there"
         )));
     }
+    if options.reset_values || options.apply.diff {
+        return Err(problem(format!(
+            "--reset-values and --diff need the values and the chart, which belong to {owner}; compare two values files with `midships change`"
+        )));
+    }
     let files = options
         .values
         .iter()
         .map(|path| read_text(path))
         .collect::<Result<Vec<_>, _>>()?;
-    let settings = set_flags::settings(&options.flags)?;
-    // The values that the flags and files set. An index in a flag changes one item of the list in `current`.
-    let changed = |current: &Value| {
-        let current = write_yaml(current);
-        let mut texts: Vec<&str> = files.iter().map(String::as_str).collect();
-        let flags = set_flags::file(&settings, &[&[current.as_str()], texts.as_slice()].concat());
-        texts.push(&flags);
-        merged(&texts)
-    };
+    let changed = |current: &Value| given_values(&files, &options.flags, current);
     let placed: Vec<(Vec<String>, &HookInput)> = charts
         .iter()
         .map(|chart| (chart.keys(stored), &chart.input))
@@ -112,8 +112,12 @@ pub(crate) fn preview(
             .fold(&mut current, |values, key| &mut values[key]) = input.desired.values.clone();
     }
     let mut change = changed(&current)?;
+    // Helm gives these to every chart, so they stay at the top.
+    let global = change
+        .as_object_mut()
+        .and_then(|values| values.remove(GLOBAL));
     let is_named = |keys: &[String]| keys.first().is_none_or(|key| change.get(key).is_some());
-    if !placed.iter().any(|(keys, _)| is_named(keys)) {
+    if change != json!({}) && !placed.iter().any(|(keys, _)| is_named(keys)) {
         // The values are those of the subchart itself, as in the manual.
         let [(keys, input)] = placed.as_slice() else {
             let keys: Vec<String> = placed.iter().map(|(keys, _)| keys.join(".")).collect();
@@ -122,10 +126,12 @@ pub(crate) fn preview(
                 keys.join(", ")
             )));
         };
-        change = keys.iter().rfold(
-            changed(&input.desired.values.clone())?,
-            |values, key| json!({ key: values }),
-        );
+        let mut own = changed(&input.desired.values)?;
+        own.as_object_mut().and_then(|values| values.remove(GLOBAL));
+        change = keys.iter().rfold(own, |values, key| json!({ key: values }));
+    }
+    if let Some(global) = global {
+        change[GLOBAL] = global;
     }
     let wanted = merged(&[&write_yaml(&current), &write_yaml(&change)])?;
     let mut preview = UpgradePreview {
@@ -147,10 +153,56 @@ pub(crate) fn preview(
         }
         preview.add_other_changes(old, new);
     }
-    preview.is_assessed &= is_complete;
+    let unknown: Vec<_> = differences(&current, &wanted)
+        .into_iter()
+        .filter(|(path, _)| {
+            !placed
+                .iter()
+                .any(|(keys, input)| is_field(path, keys, input))
+        })
+        .collect();
+    if !unknown.is_empty() {
+        let paths = unknown
+            .iter()
+            .map(|(path, _)| path.as_str())
+            .collect::<Vec<_>>()
+            .join(", ");
+        preview.cannot_assess(&format!(
+            "only {owner} knows what follows from {paths}, which can restart or remove servers"
+        ));
+    }
+    preview.is_assessed &= is_complete && unknown.is_empty();
+    preview.has_unknown_changes = !unknown.is_empty();
     take_secrets("", &mut change, &mut preview.secret_values);
     preview.values_to_commit = Some(change);
     Ok(preview)
+}
+
+/// Whether a path is a field of the chart whose values are under `keys`. Global values and conditions are not.
+fn is_field(path: &str, keys: &[String], input: &HookInput) -> bool {
+    let own = keys.iter().try_fold(path, |rest, key| {
+        rest.strip_prefix(key.as_str())?.strip_prefix('.')
+    });
+    let group = own.and_then(|path| path.split('.').next());
+    group.is_some_and(|it| {
+        it != GLOBAL && (input.desired.values.get(it).is_some() || !input.offering.is_null())
+    })
+}
+
+/// The values that the texts of files and the flags set. An index in a flag changes one item of the list in `current`.
+pub(crate) fn given_values(
+    files: &[String],
+    flags: &SetFlags,
+    current: &Value,
+) -> Result<Value, Error> {
+    let current = write_yaml(current);
+    let mut texts: Vec<&str> = files.iter().map(String::as_str).collect();
+    let flags = set_flags::file(
+        &set_flags::settings(flags)?,
+        &[&[current.as_str()], texts.as_slice()].concat(),
+    );
+    texts.push(&flags);
+    merged(&texts)
 }
 
 /// Removes the fields that hold a secret, and adds their paths to `taken`. A list goes as a whole, because Helm replaces it as one.

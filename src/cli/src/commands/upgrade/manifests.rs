@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use midships_generate::{Masker, write_yaml};
 use midships_model::input::DESIRED;
 use serde::Serialize;
 use serde_json::Value;
+use similar::TextDiff;
 
 use crate::commands::helm::history::differing_paths;
 use crate::commands::helm::tools::text;
@@ -138,6 +140,34 @@ pub(crate) fn deleted(old: &[Value], new: &[Value]) -> Vec<String> {
     gone.map(|(name, _)| name).collect()
 }
 
+/// The kind and name of each object that Helm creates or changes.
+pub(crate) fn changed(old: &[Value], new: &[Value]) -> Vec<String> {
+    let (old, mut new) = (comparable(old), comparable(new));
+    new.retain(|name, object| old.get(name) != Some(object));
+    new.into_keys().collect()
+}
+
+/// A unified diff of the objects, without their secrets.
+pub(crate) fn diff(old: &[Value], new: &[Value]) -> String {
+    let (sides, mut masker) = ([old, new].map(comparable), Masker::default());
+    let names: BTreeSet<&String> = sides.iter().flat_map(BTreeMap::keys).collect();
+    let changed = names
+        .into_iter()
+        .filter(|name| sides[0].get(*name) != sides[1].get(*name));
+    let diffs = changed.map(|name| {
+        // The masker knows Kubernetes objects as the entries of this field.
+        let [old, new] = sides.each_ref().map(|side| {
+            let object = side.get(name).map(|it| masker.value("extraManifests", it));
+            object.as_ref().map(write_yaml).unwrap_or_default()
+        });
+        TextDiff::from_lines(&old, &new)
+            .unified_diff()
+            .header(name, name)
+            .to_string()
+    });
+    diffs.collect::<String>().trim_end().to_owned()
+}
+
 /// Describes how a revision's stored objects differ from those that its chart renders for the same values.
 pub(crate) fn edits(stored: &[Value], rendered: &[Value]) -> Vec<String> {
     let (stored, rendered) = (comparable(stored), comparable(rendered));
@@ -164,6 +194,12 @@ fn comparable(objects: &[Value]) -> BTreeMap<String, Value> {
         let mut object = object.clone();
         if object["data"][DESIRED].is_string() {
             object["data"].take();
+        }
+        // The chart says here whether it has found a previous revision.
+        if let Some(scripts) = object.get_mut("data").and_then(Value::as_object_mut)
+            && scripts.contains_key("pins")
+        {
+            scripts.remove("compared");
         }
         if object["kind"] == "Role" && object["metadata"]["labels"]["midships/component"] == "hook"
         {
@@ -245,6 +281,36 @@ mod tests {
             let set = json!({"metadata": {"managedFields": [{"manager": manager, "fieldsV1": {"f:spec": spec}}]}});
             assert_eq!(edited_by_hand(&[set]).len(), count, "{manager}");
         }
+    }
+
+    #[test]
+    fn a_diff_shows_that_a_secret_changes_but_not_how() {
+        let objects = |word: &str| {
+            let mut set = set("a", 1, word);
+            set["spec"]["template"]["spec"]["containers"][0]["env"] =
+                json!([{"name": "A", "value": format!("hunter2-{word}")}]);
+            let secret = |key: &str| json!({"kind": "Secret", "metadata": {"name": key}, key: {"x": format!("hunter2-{word}")}});
+            [
+                set,
+                secret("data"),
+                secret("stringData"),
+                json!({"kind": "Service"}),
+            ]
+        };
+        let (old, new) = (objects("old"), objects("new"));
+        assert_eq!(
+            changed(&old, &new),
+            ["Secret data", "Secret stringData", "StatefulSet a"]
+        );
+        let text = diff(&old, &new);
+        assert!(
+            text.contains("image: new") && text.contains("+++ Secret data"),
+            "{text}"
+        );
+        assert!(
+            !text.contains("hunter2") && !text.contains("Service"),
+            "{text}"
+        );
     }
 
     #[test]

@@ -1,6 +1,6 @@
-//! `midships upgrade`: previews a change of a release, and then makes it with the user's Helm.
+//! `midships upgrade` and `midships rollback`: preview a change of a release, and then make it with the user's Helm.
 //!
-//! The command has no way of its own to change a release. It only stops an upgrade early: the chart and its hook Jobs make every check again.
+//! They have no way of their own to change a release. They only stop a change early: the chart and its hook Jobs make every check again.
 
 mod chart;
 mod effects;
@@ -10,6 +10,8 @@ mod managed;
 mod manifests;
 mod plan;
 mod preview;
+mod release;
+mod rollback;
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, IsTerminal, Read, Write};
@@ -22,17 +24,95 @@ use snafu::ResultExt;
 use self::helm_upgrade::HelmUpgrade;
 use self::managed::AppliedChart;
 use self::preview::UpgradePreview;
+use self::release::StoredRelease;
 use super::helm::history::History;
 use super::helm::interrupt;
-use super::helm::revision::{OWN_IMAGES, Revision};
-use super::helm::tools::{ClusterCommandBuilder, problem};
+use super::helm::revision::Revision;
+use super::helm::tools::{ClusterCommandBuilder, problem, together};
 use super::{CommandOutcome, Error, OutputSnafu, ReadSnafu, WriteSnafu};
-use crate::arguments::UpgradeOptions;
+use crate::arguments::{ApplyOptions, RollbackOptions, UpgradeOptions};
 use crate::printer::Printer;
 
 const TERMINAL: &str = "/dev/tty";
 
-/// Prints the preview to standard output. Unless that refuses the change, it asks on a terminal, and runs Helm.
+/// A release as Helm and the cluster know it.
+struct FoundRelease {
+    history: History,
+    /// The newest Helm revision, if there is one.
+    newest: Option<Revision>,
+    charts: Vec<AppliedChart>,
+}
+
+impl FoundRelease {
+    fn read(
+        tools: &ClusterCommandBuilder,
+        name: &str,
+        printer: &mut Printer<'_>,
+    ) -> Result<Self, Error> {
+        printer.note(tools.heading(name));
+        let of_helm = || {
+            let history = History::read(tools, name)?;
+            let newest = history
+                .revisions
+                .last()
+                .map(|entry| Revision::stored(tools, name, &entry["revision"]));
+            newest.transpose().map(|newest| (history, newest))
+        };
+        let (of_helm, charts) = together(of_helm, || AppliedChart::find(tools, name));
+        let (history, newest) = of_helm?;
+        Ok(Self {
+            history,
+            newest,
+            charts: charts?,
+        })
+    }
+
+    /// Calls `change` if the Helm client may change the release now.
+    fn with_helm(
+        self,
+        options: &ApplyOptions,
+        tools: &ClusterCommandBuilder,
+        change: impl FnOnce(&StoredRelease<'_>) -> Result<CommandOutcome, Error>,
+    ) -> Result<CommandOutcome, Error> {
+        let name = &options.release;
+        let live = self.charts.iter().map(|chart| &chart.object);
+        let mut objects = live.chain(self.newest.iter().flat_map(|newest| &newest.objects));
+        if let Some(tool) = objects.find_map(managed::git_ops_tool) {
+            return Err(problem(format!(
+                "the values of release {name} belong to {tool}; change or revert them in Git"
+            )));
+        }
+        let Some(newest) = self.newest else {
+            return Err(problem(format!(
+                "there is no Helm release {name} in namespace {}; list the releases with `midships releases -A`, and pass the namespace with -n",
+                tools.namespace
+            )));
+        };
+        if !newest.is_generated() {
+            return Err(foreign(name, &newest));
+        }
+        self.history.require_idle(tools, name)?;
+        interrupt::catch()?;
+        let path = env::temp_dir();
+        let scratch = tempfile::tempdir().context(WriteSnafu { path })?;
+        change(&StoredRelease::new(
+            options,
+            tools,
+            (self.history, newest),
+            self.charts,
+            scratch.path(),
+        )?)
+    }
+}
+
+fn foreign(name: &str, newest: &Revision) -> Error {
+    problem(format!(
+        "release {name} has the chart {}, which is not a midships chart; use Helm itself",
+        newest.chart()
+    ))
+}
+
+/// Prints the preview of an upgrade to standard output. Unless that refuses the change, it asks, and runs Helm.
 ///
 /// # Errors
 /// When the release cannot be read or may not be changed, or the upgrade fails.
@@ -41,72 +121,89 @@ pub(crate) fn run(
     printer: &mut Printer<'_>,
 ) -> Result<CommandOutcome, Error> {
     super::helm::secrets::require_well_formed(&options.flags)?;
-    let (tools, name) = (
-        ClusterCommandBuilder::select(&options.cluster)?,
-        options.release.as_str(),
+    let (apply, tools) = (
+        &options.apply,
+        ClusterCommandBuilder::select(&options.apply.cluster)?,
     );
-    printer.note(tools.heading(name));
-    let history = History::read(&tools, name)?;
-    let mut charts = AppliedChart::find(&tools, name)?;
-    let newest = history
-        .revisions
-        .last()
-        .map(|entry| Revision::stored(&tools, name, &entry["revision"]))
-        .transpose()?;
-    if let Some(owner) = owner(&charts, newest.as_ref()) {
-        let mut preview = managed::preview(owner, &charts, newest.as_ref(), options)?;
-        let is_accepted = show(&mut preview, "", options, printer)?;
-        return Ok(match (is_accepted, options.dry_run) {
-            (false, _) => CommandOutcome::Refused,
-            (true, true) => CommandOutcome::Done,
-            (true, false) => CommandOutcome::OnlyPreviewed,
-        });
+    let found = FoundRelease::read(&tools, &apply.release, printer)?;
+    let newest = found.newest.as_ref();
+    if let Some(owner) = owner(&found.charts, newest) {
+        let mut preview = managed::preview(owner, &found.charts, newest, options)?;
+        return Ok(show(&mut preview, "", apply, printer)?.unwrap_or(CommandOutcome::OnlyPreviewed));
     }
-    let Some(newest) = newest else {
-        return Err(problem(format!(
-            "there is no release {name} in namespace {}; list them with `kubectl midships releases -A`, and pass the namespace with -n",
-            tools.namespace
-        )));
-    };
-    if !is_generated(&newest) {
-        return Err(problem(format!(
-            "release {name} has the chart {}, which is not a midships chart; use `helm upgrade`",
-            newest.chart()
-        )));
+    if let Some(parent) = newest.filter(|it| it.has_subcharts()) {
+        return Err(foreign(&apply.release, parent));
     }
-    if let Some(tool) = newest.objects.iter().find_map(managed::git_ops_tool) {
-        return Err(problem(format!(
-            "the values of release {name} belong to {tool}, and its chart cannot be previewed; change them in Git"
-        )));
-    }
-    history.require_idle(&tools, name)?;
-    interrupt::catch()?;
-    let path = env::temp_dir();
-    let scratch = tempfile::tempdir().context(WriteSnafu { path })?;
-    let upgrade = HelmUpgrade::prepare(
-        options,
-        &tools,
-        (history, newest),
-        charts.pop(),
-        scratch.path(),
-    )?;
-    let mut preview = UpgradePreview::default();
-    let planned = upgrade.preview(&mut preview, printer);
+    let has_piped_values = options.values.iter().any(|path| path == Path::new("-"));
+    found.with_helm(apply, &tools, |release| {
+        let upgrade = HelmUpgrade::prepare(options, release)?;
+        let previewed = upgrade.preview(printer);
+        conclude(
+            release,
+            previewed,
+            has_piped_values,
+            printer,
+            |planned, printer| upgrade.apply(planned, printer),
+        )
+    })
+}
+
+/// Like [`run`], for a rollback.
+///
+/// # Errors
+/// When the release cannot be read or may not be changed, or the rollback fails.
+pub(crate) fn roll_back(
+    options: &RollbackOptions,
+    printer: &mut Printer<'_>,
+) -> Result<CommandOutcome, Error> {
+    let (apply, tools) = (
+        &options.apply,
+        ClusterCommandBuilder::select(&options.apply.cluster)?,
+    );
+    FoundRelease::read(&tools, &apply.release, printer)?.with_helm(apply, &tools, |release| {
+        let previewed = rollback::preview(options, release, printer);
+        conclude(release, previewed, false, printer, |target, printer| {
+            rollback::apply(options, release, target, printer)
+        })
+    })
+}
+
+/// Shows a preview, or the reason why there is none, and calls `apply` if the user agrees.
+fn conclude(
+    release: &StoredRelease<'_>,
+    previewed: Result<(UpgradePreview, Revision), Error>,
+    has_piped_values: bool,
+    printer: &mut Printer<'_>,
+    apply: impl FnOnce(&Revision, &mut Printer<'_>) -> Result<(), Error>,
+) -> Result<CommandOutcome, Error> {
     interrupt::check()?;
-    preview
-        .refusals
-        .extend(planned.as_ref().err().map(ToString::to_string));
-    let (true, Ok(planned)) = (
-        show(&mut preview, &upgrade.pod_prefix(), options, printer)?,
-        planned,
-    ) else {
-        return Ok(CommandOutcome::Refused);
+    let (mut preview, planned) = match previewed {
+        Ok((preview, planned)) => (preview, Some(planned)),
+        Err(refusal) => (
+            UpgradePreview {
+                refusals: vec![refusal.to_string()],
+                ..UpgradePreview::default()
+            },
+            None,
+        ),
     };
-    if !options.dry_run {
-        confirm(options)?;
-        upgrade.apply(&planned, printer)?;
+    match (
+        show(
+            &mut preview,
+            &release.pod_prefix(),
+            release.options,
+            printer,
+        )?,
+        planned,
+    ) {
+        (None, Some(planned)) => {
+            if !release.options.yes {
+                confirm(&preview, has_piped_values)?;
+            }
+            apply(&planned, printer).map(|()| CommandOutcome::Done)
+        }
+        (outcome, _) => Ok(outcome.unwrap_or(CommandOutcome::Refused)),
     }
-    Ok(CommandOutcome::Done)
 }
 
 /// The tool or chart that has the release's values, unless that is Helm itself.
@@ -119,7 +216,7 @@ fn owner(charts: &[AppliedChart], newest: Option<&Revision>) -> Option<&'static 
             .rendering
             .git_ops
             .then_some("the tool that applies its manifests"),
-        Some(newest) => has_subcharts(newest).then_some("its parent chart"),
+        Some(newest) => newest.has_subcharts().then_some("its parent chart"),
     };
     charts
         .iter()
@@ -127,33 +224,13 @@ fn owner(charts: &[AppliedChart], newest: Option<&Revision>) -> Option<&'static 
         .or(other)
 }
 
-/// Whether a revision's chart has subcharts, which Helm does not store.
-fn has_subcharts(revision: &Revision) -> bool {
-    let source = format!("# Source: {}/charts/", revision.chart());
-    revision.record["chart"]["metadata"]["dependencies"]
-        .as_array()
-        .is_some_and(|list| !list.is_empty())
-        || revision.record["manifest"]
-            .as_str()
-            .is_some_and(|manifest| manifest.contains(&source))
-}
-
-/// Whether midships has generated a revision's chart. Other projects have charts named redis or rabbitmq too.
-fn is_generated(revision: &Revision) -> bool {
-    let defaults = &revision.record["chart"]["values"];
-    let has_label = (revision.objects.iter().chain(&revision.hooks))
-        .any(|object| object["metadata"]["labels"]["midships/cluster"].is_string());
-    !has_subcharts(revision)
-        && (has_label || OWN_IMAGES.iter().any(|at| defaults.pointer(at).is_some()))
-}
-
-/// Prints the preview, and returns whether the upgrade may go on.
+/// Prints the preview. Returns the outcome if the command ends with that.
 fn show(
     preview: &mut UpgradePreview,
     prefix: &str,
-    options: &UpgradeOptions,
+    options: &ApplyOptions,
     printer: &mut Printer<'_>,
-) -> Result<bool, Error> {
+) -> Result<Option<CommandOutcome>, Error> {
     preview.conclude(options);
     preview.print(options.output, prefix, printer)?;
     if !preview.refusals.is_empty() {
@@ -168,22 +245,28 @@ fn show(
             ""
         };
         printer.note(format_args!(
-            "error: the upgrade is refused, and nothing was changed{way_out}"
+            "error: the change is refused, and nothing was changed{way_out}"
         ));
+        return Ok(Some(CommandOutcome::Refused));
     }
-    Ok(preview.refusals.is_empty())
+    if options.detailed_exitcode && preview.has_changes() {
+        return Ok(Some(CommandOutcome::HasChanges));
+    }
+    Ok(options.dry_run.then_some(CommandOutcome::Done))
 }
 
 /// Asks the user, if the input is a terminal. A pipe after the command, as to `tee`, does not skip the question.
-fn confirm(options: &UpgradeOptions) -> Result<(), Error> {
-    let has_piped_values =
-        options.values.iter().any(|path| path == Path::new("-")) && io::stderr().is_terminal();
-    let input: Box<dyn Read + Send> = match (options.yes, io::stdin().is_terminal()) {
-        (false, true) => Box::new(io::stdin()),
-        (false, false) if has_piped_values => {
-            Box::new(File::open(TERMINAL).context(ReadSnafu { path: TERMINAL })?)
-        }
-        _ => return Ok(()),
+fn confirm(preview: &UpgradePreview, has_piped_values: bool) -> Result<(), Error> {
+    let input: Box<dyn Read + Send> = if io::stdin().is_terminal() {
+        Box::new(io::stdin())
+    } else if has_piped_values && io::stderr().is_terminal() {
+        Box::new(File::open(TERMINAL).context(ReadSnafu { path: TERMINAL })?)
+    } else if preview.is_disruptive() {
+        return Err(problem(
+            "this change can cause downtime or lose data, and there is no terminal to ask, so nothing was changed; pass --yes to make it",
+        ));
+    } else {
+        return Ok(());
     };
     write!(io::stderr(), "Continue? [y/N] ").context(OutputSnafu)?;
     // A caught signal does not end a blocked read, so another thread reads.
@@ -197,7 +280,7 @@ fn confirm(options: &UpgradeOptions) -> Result<(), Error> {
             Ok(())
         }
         _ => Err(problem(
-            "the upgrade was not confirmed, and nothing was changed; enter y to continue, or pass --yes",
+            "the change was not confirmed, and nothing was changed; enter y to continue, or pass --yes",
         )),
     }
 }

@@ -13,6 +13,7 @@ use k8s_openapi::api::core::v1::{
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use midships_model::job_result::{self, JobResult};
+use midships_model::live_setting::LiveSetting;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -24,7 +25,7 @@ use crate::commands::{Error, write};
 
 /// How long the pod may take to start and finish.
 const LIMIT_SECONDS: u8 = 90;
-const POLL: Duration = Duration::from_millis(300);
+const POLL: Duration = Duration::from_millis(100);
 /// The exit code of `plan` if the Job would refuse the upgrade.
 const REFUSED: i64 = 10;
 
@@ -40,6 +41,9 @@ pub(crate) struct JobPlan {
     /// Whether the Job would decide in the same way. It may not if it must first finish or roll back an earlier plan.
     #[serde(skip)]
     pub is_certain: bool,
+    /// `None` if the servers were not compared with the values.
+    #[serde(skip)]
+    pub live_settings: Option<Vec<LiveSetting>>,
 }
 
 impl JobPlan {
@@ -50,6 +54,10 @@ impl JobPlan {
             .map(|line| without_time(line).to_owned())
             .collect();
         let is_certain = !results.contains(&JobResult::UnfinishedPlan);
+        let live_settings = results.iter().find_map(|result| match result {
+            JobResult::LiveSettings(settings) => Some(settings.clone()),
+            _ => None,
+        });
         let refusals = results.into_iter().filter_map(|result| match result {
             JobResult::Problem(why) if exit_code == REFUSED => Some(why),
             _ => None,
@@ -63,6 +71,7 @@ impl JobPlan {
             lines,
             refusals,
             is_certain,
+            live_settings,
         })
     }
 }

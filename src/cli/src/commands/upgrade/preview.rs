@@ -4,6 +4,7 @@ use midships_generate::{
     ChangeEffect, ChangePreview, FieldChange, Masker, RiskKind, UpgradeRisk, UpgradeSide, change,
     shown, write_yaml,
 };
+use midships_model::live_setting::{GUARDED_FIELDS, LiveSetting};
 use midships_model::version::numbers;
 use serde::Serialize;
 use serde_json::Value;
@@ -12,12 +13,14 @@ use snafu::ResultExt;
 use super::kept_defaults::KeptDefaults;
 use super::manifests::PodChanges;
 use super::plan::JobPlan;
-use crate::arguments::{Format, UpgradeOptions};
+use crate::arguments::{ApplyOptions, Format};
 use crate::commands::change::describe;
 use crate::commands::helm::history::differences;
 use crate::commands::{Error, JsonSnafu, OutputSnafu};
 use crate::printer::Printer;
 
+/// How many live settings the text lists.
+const MAX_SETTINGS: usize = 20;
 const OWN_VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Everything that is known about an upgrade before it starts. `docs/reference/cli.md` describes the JSON form.
@@ -32,6 +35,12 @@ pub(crate) struct UpgradePreview {
     pub pods: Option<PodChanges>,
     /// The kind and name of each object that Helm deletes.
     pub deleted_objects: Vec<String>,
+    /// The kind and name of each object that Helm creates or changes.
+    pub changed_objects: Vec<String>,
+    /// The changes of those objects and of the deleted ones, on request.
+    pub diff: Option<String>,
+    /// The settings in which the servers differ from both the old and the new values. `None` if they were not compared.
+    pub live_settings: Option<Vec<LiveSetting>>,
     /// What clients notice of the restarts.
     pub pause: Option<&'static str>,
     /// `None` if the pre-upgrade Job was not planned.
@@ -57,6 +66,9 @@ pub(crate) struct UpgradePreview {
     /// Whether the effects of the changed values are known.
     #[serde(skip)]
     pub is_assessed: bool,
+    /// Whether there can be changes that no list has, as after a failed revision.
+    #[serde(skip)]
+    pub has_unknown_changes: bool,
 }
 
 /// A value that an upgrade changes.
@@ -189,30 +201,119 @@ impl UpgradePreview {
         }
     }
 
-    /// Decides which findings stop the upgrade.
-    pub(crate) fn conclude(&mut self, options: &UpgradeOptions) {
-        let loses_data = self
-            .risks
-            .iter()
-            .any(|risk| risk.kind == RiskKind::DataLoss);
-        if let Some(plan) = &mut self.plan {
-            // `plan` assumes that the user has consented to no loss.
-            let is_certain = !loses_data && plan.is_certain;
-            for refusal in plan.refusals.drain(..) {
-                if is_certain {
-                    self.predicted.push(refusal);
-                } else {
-                    self.notes.push(may_refuse(&refusal));
-                }
+    /// Rates the live settings that the Jobs or a restart reset. Returns the refusals of the pre-upgrade Job.
+    fn add_live_settings(&mut self, mut settings: Vec<LiveSetting>) -> Vec<String> {
+        let mut refusals = Vec::new();
+        settings.dedup();
+        for setting in &mut settings {
+            let restarts = self
+                .pods
+                .as_ref()
+                .is_some_and(|pods| pods.restart.contains(&setting.pod));
+            if setting.is_kept && restarts && setting.blocks_restart {
+                refusals.push(format!(
+                    "{}: {}; {}",
+                    setting.field,
+                    setting.refusal(),
+                    setting.advice()
+                ));
+            } else if restarts {
+                setting.is_kept = false;
             }
+            let (text, text_zh) = match setting.risk.filter(|_| !setting.is_kept) {
+                Some(RiskKind::DataLoss) => (
+                    "Resetting this live setting can delete data.",
+                    "重置此运行时设置可能删除数据。",
+                ),
+                Some(_) => (
+                    "Clients that depend on this live setting can be rejected.",
+                    "依赖此运行时设置的客户端可能被拒绝。",
+                ),
+                None => continue,
+            };
+            match self.risks.iter_mut().find(|risk| risk.text == text) {
+                Some(risk) if risk.paths.contains(&setting.name) => {}
+                Some(risk) => risk.paths.push(setting.name.clone()),
+                None => self.risks.extend(setting.risk.map(|kind| UpgradeRisk {
+                    kind,
+                    paths: vec![setting.name.clone()],
+                    text: text.to_owned(),
+                    text_zh: text_zh.to_owned(),
+                })),
+            }
+        }
+        self.risks.sort_by_key(|risk| risk.kind);
+        self.live_settings = Some(settings);
+        refusals
+    }
+
+    fn has_risk(&self, kind: RiskKind) -> bool {
+        self.risks.iter().any(|risk| risk.kind == kind)
+    }
+
+    /// Whether the change has downtime or can lose data, or that is unknown.
+    pub(crate) fn is_disruptive(&self) -> bool {
+        !self.is_assessed || self.has_risk(RiskKind::DataLoss) || self.has_risk(RiskKind::Downtime)
+    }
+
+    /// Whether running Helm would change a value, an object, a server or the release's status.
+    pub(crate) fn has_changes(&self) -> bool {
+        self.has_unknown_changes
+            || !(self.changes.is_empty() && self.other_changes.is_empty())
+            || !(self.changed_objects.is_empty() && self.deleted_objects.is_empty())
+            || self
+                .pods
+                .as_ref()
+                .is_some_and(|pods| !pods.restart.is_empty())
+            || self
+                .plan
+                .as_ref()
+                .is_some_and(|plan| !plan.lines.is_empty())
+            || self.live_settings.iter().flatten().any(|it| !it.is_kept)
+    }
+
+    /// Decides which findings stop the upgrade.
+    pub(crate) fn conclude(&mut self, options: &ApplyOptions) {
+        let (mut certain, mut uncertain) = (Vec::new(), Vec::new());
+        // `plan` assumes that the user has consented to no loss.
+        let consents = self.has_risk(RiskKind::DataLoss);
+        if let Some(plan) = &mut self.plan {
+            // The plan has seen the servers, so it holds after a failed revision too.
+            let list = if plan.is_certain && !consents {
+                &mut certain
+            } else {
+                &mut uncertain
+            };
+            list.append(&mut plan.refusals);
+        }
+        match self.plan.as_mut().and_then(|plan| plan.live_settings.take()) {
+            Some(settings) => certain.extend(self.add_live_settings(settings)),
+            None if self.refusals.is_empty() && self.predicted.is_empty() => self
+                .notes
+                .push("Settings that were changed on the servers by hand were not compared; `midships doctor` lists them.".to_owned()),
+            None => {}
         }
         if self.is_uncertain || (options.skip_plan && self.managed_by.is_none()) {
             // A refused change is assessed no further, so its risks are unknown if the Job accepts it.
             self.is_assessed &= self.predicted.is_empty();
-            self.notes
-                .extend(self.predicted.iter().map(|refusal| may_refuse(refusal)));
-        } else {
-            self.refusals.extend_from_slice(&self.predicted);
+            uncertain.append(&mut self.predicted);
+        }
+        self.predicted.append(&mut certain);
+        self.refusals.extend_from_slice(&self.predicted);
+        self.notes
+            .extend(uncertain.iter().map(|refusal| may_refuse(refusal)));
+        let loses_data = self.has_risk(RiskKind::DataLoss);
+        // A new value replaces a change by hand, even one that keeps more data.
+        let is_guarded = |change: &FieldChange| {
+            GUARDED_FIELDS
+                .iter()
+                .any(|it| format!("{}.", change.path).starts_with(&format!("{it}.")))
+        };
+        if self.live_settings.is_none()
+            && self.managed_by.is_none()
+            && self.changes.iter().any(is_guarded)
+        {
+            self.is_assessed = false;
         }
         if options.fail_on_data_loss
             && self.refusals.is_empty()
@@ -249,12 +350,29 @@ impl UpgradePreview {
         let mut lines: Vec<String> = others
             .map(|it| format!("{}: {} -> {}", it.path, shown(&it.old), shown(&it.new)))
             .collect();
-        lines.extend(describe(&self.changes, &self.risks));
-        if lines.is_empty() && self.refusals.is_empty() {
+        lines.extend(describe(&self.changes, &[]));
+        if lines.is_empty()
+            && self.refusals.is_empty()
+            && !(self.has_unknown_changes && self.managed_by.is_some())
+        {
             lines.push(
                 "No value changes. The hook Jobs run again, and read the Secrets again.".to_owned(),
             );
         }
+        let settings = self.live_settings.as_deref().unwrap_or_default();
+        lines.extend(settings.iter().take(MAX_SETTINGS).map(|it| {
+            if it.is_kept {
+                format!("Live setting kept: {}", it.warning())
+            } else {
+                format!("Live setting reset: {}", it.text)
+            }
+        }));
+        let more = settings.len().saturating_sub(MAX_SETTINGS);
+        lines.extend(
+            (more > 0)
+                .then(|| format!("{more} more live settings differ; --output json lists all")),
+        );
+        lines.extend(describe(&[], &self.risks));
         if let Some(pods) = &self.pods {
             let list = |names: &[String]| {
                 names
@@ -276,12 +394,14 @@ impl UpgradePreview {
                     .then(|| "No pod restarts.".to_owned()),
             );
         }
-        if !self.deleted_objects.is_empty() {
-            lines.push(format!(
-                "Objects deleted: {}",
-                self.deleted_objects.join(", ").replace(prefix, "")
-            ));
+        for (verb, names) in [
+            ("created or changed", &self.changed_objects),
+            ("deleted", &self.deleted_objects),
+        ] {
+            let names = names.join(", ").replace(prefix, "");
+            lines.extend((!names.is_empty()).then(|| format!("Objects {verb}: {names}")));
         }
+        lines.extend(self.diff.clone().filter(|diff| !diff.is_empty()));
         lines.extend(self.pause.map(|pause| format!("Pause: {pause}")));
         match &self.plan {
             Some(plan) if !plan.lines.is_empty() => {

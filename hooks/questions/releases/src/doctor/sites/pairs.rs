@@ -153,8 +153,7 @@ fn without_primary(standbys: &[&Site], group: &Group, found: &mut Diagnosis) {
     };
     let remedy = match newest.change(&["replication.role=Primary".to_owned()]).1 {
         Some(command) if is_closed => Remedy::fix(
-            "A switchover was not finished, so no site accepts writes. Promote one; the Job verifies that it has every write. CHARTS is \
-             the address of your charts.",
+            "A switchover was not finished, so no site accepts writes. Promote one; the Job verifies that it has every write.",
             command,
         ),
         _ => Remedy::inspect(

@@ -65,10 +65,7 @@ impl fmt::Display for Switchover {
             let command = step.command.clone().unwrap_or_else(by_hand);
             writeln!(formatter, "  {}. {}\n    {command}", index + 1, step.site)?;
         }
-        writeln!(
-            formatter,
-            "  Then point the clients at the new primary. CHARTS is the address of your charts."
-        )
+        writeln!(formatter, "  Then point the clients at the new primary.")
     }
 }
 
