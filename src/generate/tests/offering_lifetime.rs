@@ -534,7 +534,6 @@ fn named_in_remedies() -> BTreeSet<String> {
         "diagnose",
         "failed-upgrades",
         "rabbitmq/recover",
-        "recover",
         "runbook",
     ];
     let mut files = guides
