@@ -199,7 +199,7 @@ def standby() -> Topology:
     """A standby site, which has no master and whose Sentinels monitor nothing."""
     healthy = redis_servers("", "server-0 server-1 server-2", 0) | each(SENTINELS, redis_up=1)
     replication = {"role": "Standby", "primaryHost": "primary.example"}
-    values = {"replication": replication, "authentication": {"source": "Secret", "secretName": "a"}}
+    values = {"version": "Redis 7.2", "replication": replication, "authentication": {"source": "Secret", "secretName": "a"}}
     faults = [
         ("ReplicationBroken", each("server-0", redis_master_link_up=0)),
         ("StandbyDisconnected", each("server-0 server-1 server-2", redis_master_link_up=0)),
@@ -234,7 +234,7 @@ def cluster_standby() -> Topology:
         ("ClusterStandbyBehind", each(feeder, midships_standby_lag_seconds=61)),
     ]
     source = {"prefix": "east", "s3": {"bucket": "backups", "secretName": "keys"}}
-    values = {"shards": {"count": 3, "replicasPerShard": 0}, "replication": {"role": "Standby", "source": source}}
+    values = {"version": "Redis 7.2", "shards": {"count": 3, "replicasPerShard": 0}, "replication": {"role": "Standby", "source": source}}
     spare_shard = each("shard-2-0", redis_master_link_up=0)
     return Topology("redis-cluster", "Redis", values, healthy, faults, spare_shard)
 

@@ -166,6 +166,7 @@ fleet.clusters[{{ $index }}].prometheusUrl|{{ default "" $item.prometheusUrl | t
     {{- $findings = append $findings (last $violation) }}
   {{- end }}
 {{- end }}
+{{- $findings = concat $findings (.midships.unstated | default (list)) }}
 {{- if $findings }}
 {{- fail (printf "invalid values:\n%s" (join "\n" (sortAlpha $findings))) }}
 {{- end }}

@@ -164,6 +164,7 @@ Release.Name|{{ printf "%v with %v characters" (include "nfs-storage@0.8.0.fullN
     {{- $findings = append $findings (last $violation) }}
   {{- end }}
 {{- end }}
+{{- $findings = concat $findings (.midships.unstated | default (list)) }}
 {{- if $findings }}
 {{- fail (printf "invalid values:\n%s" (join "\n" (sortAlpha $findings))) }}
 {{- end }}

@@ -868,6 +868,7 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
     {{- $findings = append $findings (last $violation) }}
   {{- end }}
 {{- end }}
+{{- $findings = concat $findings (.midships.unstated | default (list)) }}
 {{- if not $findings }}
 {{- $findings = include "rabbitmq@0.8.0.newViolations" . | fromJson | values }}
 {{- end }}

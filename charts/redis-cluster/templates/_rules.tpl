@@ -584,9 +584,7 @@ outside.nodePorts|true without tls.secretName
       "To keep the release as it is, add these values (`midships upgrade` adds them for you):" $choices) }}
 {{- end }}
 {{- if and (not .midships.applied) (hasKey .midships.defaulted "version") (eq .Values.replication.role "Standby") }}
-{{- fail (print
-      "invalid values:\nversion: found no value; allowed: the version of the primary, when replication.role is Standby; set "
-      "it, because the default can differ from what the primary runs") }}
+{{- $_ := set .midships "unstated" (list "version: found no value; allowed: the version of the primary, when replication.role is Standby; set it, because the default can differ from what the primary runs") }}
 {{- end }}
 {{- end }}
 
@@ -691,6 +689,7 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
     {{- $findings = append $findings (last $violation) }}
   {{- end }}
 {{- end }}
+{{- $findings = concat $findings (.midships.unstated | default (list)) }}
 {{- if not $findings }}
 {{- $findings = include "redis-cluster@0.8.0.newViolations" . | fromJson | values }}
 {{- end }}

@@ -141,6 +141,7 @@ Release.Name|{{ printf "%v with %v characters" (include "redis-restore@0.8.0.ful
     {{- $findings = append $findings (last $violation) }}
   {{- end }}
 {{- end }}
+{{- $findings = concat $findings (.midships.unstated | default (list)) }}
 {{- if $findings }}
 {{- fail (printf "invalid values:\n%s" (join "\n" (sortAlpha $findings))) }}
 {{- end }}

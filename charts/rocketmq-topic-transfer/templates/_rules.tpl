@@ -172,6 +172,7 @@ Release.Name|{{ printf "%v with %v characters" (include "rocketmq-topic-transfer
     {{- $findings = append $findings (last $violation) }}
   {{- end }}
 {{- end }}
+{{- $findings = concat $findings (.midships.unstated | default (list)) }}
 {{- if $findings }}
 {{- fail (printf "invalid values:\n%s" (join "\n" (sortAlpha $findings))) }}
 {{- end }}

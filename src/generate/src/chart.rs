@@ -511,7 +511,7 @@ fn context(plan: &ChartInputs<'_>, rules: &[Value]) -> Result<Value, Error> {
             "refusal": in_quotes(pins::REFUSAL),
             "keep": in_quotes(pins::KEEP),
             "adopt": in_quotes(pins::ADOPT),
-            "standby": in_quotes(&format!("invalid values:\n{}", pins::unstated_standby_version())),
+            "standby": in_quotes(&pins::unstated_standby_version().to_string()),
         },
         "generatedKeys": { "administrator": GENERATED_ADMINISTRATOR, "application": GENERATED_APPLICATION },
         "desiredAnnotation": ANNOTATION,

@@ -9,9 +9,10 @@ const fields = fieldsOf(model("rabbitmq"));
 const initial = initialValues(fields);
 const BUCKET = "backup.destination.s3.bucket";
 
-test("an install submits the version and visible edits only", () => {
+test("an install submits the version, the pinned fields and visible edits only", () => {
   const edited = withValue(withValue(initial, BUCKET, "old"), "replicas", 5);
-  assert.deepEqual(installValues(fields, edited), { version: initial.version, replicas: 5 });
+  const pinned = { version: initial.version, spreadOverNodes: true, server: { image: { exactTag: true } } };
+  assert.deepEqual(installValues(fields, edited), { ...pinned, replicas: 5 });
 });
 
 test("an upgrade keeps the release's hidden values and drops hidden edits", () => {

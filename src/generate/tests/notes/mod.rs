@@ -32,7 +32,7 @@ const NOTES: [(&str, &str, &str, &str); 18] = [
         "rocketmq",
         "brokers: {drainMinutes: 90}",
         "for at most 90 minutes",
-        "allow that 124 minutes:\n  midships upgrade orders -n shop --set brokers.groups=3",
+        "allow that 124 minutes",
     ),
     (
         "rocketmq",
