@@ -51,6 +51,8 @@ class FixedRoles(Family):
     values = [
         "nameServers.count=1,nameServers.heapMegabytes=96,brokers.groups=1,brokers.commitLogFileMegabytes=16,brokers.storage.size=1Gi",
         "brokers.heapMegabytes=256,brokers.directMemoryMegabytes=192",
+        # The cases are about which of two members starts from what, and their client does not sign in.
+        "brokers.replicasPerGroup=1,brokers.replication=Asynchronous,brokers.flush=Asynchronous,accessControl.enforced=false",
         f"nameServers.jvmOptions={{{SMALL}}},brokers.jvmOptions={{{SMALL}}},controllers.jvmOptions={{{SMALL}}}",
     ]
     keeps_addresses, has_snapshots, lateness, jobs = True, True, 20, 4
@@ -147,7 +149,10 @@ class Controllers(FixedRoles):
     """Two brokers and a controller. A kill meets the replica while it rewrites its topics."""
 
     name = "rocketmq-controllers"
-    values = [*FixedRoles.values, "controllers.enabled=true,controllers.count=1,controllers.heapMegabytes=96"]
+    values = [
+        *FixedRoles.values,
+        "controllers.enabled=true,controllers.count=1,controllers.heapMegabytes=96,controllers.requireReplica=false",
+    ]
     lateness, tracks_replicas = 30, True
 
     @classmethod
