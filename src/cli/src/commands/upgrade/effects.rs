@@ -41,13 +41,11 @@ pub(crate) fn of_values(old: &Revision, new: &Revision) -> Result<UpgradePreview
     }
     let mut is_complete = true;
     for (old, new) in pairs.iter().map(|(old, new)| (&old.desired, &new.desired)) {
-        preview.is_assessed = false;
-        preview.assess(
+        is_complete &= preview.assess(
             &new.chart,
             [&old.chart_version, &new.chart_version],
             [&old.values, &new.values],
         );
-        is_complete &= preview.is_assessed;
     }
     if pairs.is_empty() {
         preview.assess(

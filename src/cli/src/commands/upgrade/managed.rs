@@ -146,7 +146,7 @@ pub(crate) fn preview(
             continue;
         }
         if input.offering.is_null() {
-            preview.assess(&desired.chart, [&desired.chart_version; 2], [old, new]);
+            is_complete &= preview.assess(&desired.chart, [&desired.chart_version; 2], [old, new]);
         } else {
             is_complete = false;
             preview.cannot_assess("the release is an offering; use `midships change --offering FILE` with the values in Git");

@@ -96,12 +96,19 @@ impl UpgradePreview {
     }
 
     /// Adds what `midships change` reports for a built-in chart. `versions` are the old and the new version of that chart.
-    pub(crate) fn assess(&mut self, chart: &str, versions: [&str; 2], [old, new]: [&Value; 2]) {
+    /// Returns whether this chart's effects are known, because `is_assessed` may stem from another chart.
+    pub(crate) fn assess(
+        &mut self,
+        chart: &str,
+        versions: [&str; 2],
+        [old, new]: [&Value; 2],
+    ) -> bool {
         let own = numbers(OWN_VERSION);
         if let Some(newer) = versions.iter().find(|version| numbers(version) > own) {
             let why =
                 format!("chart version {newer} is newer than this program; use midships {newer}");
-            return self.cannot_assess(&why);
+            self.cannot_assess(&why);
+            return false;
         }
         if numbers(versions[1]) < own {
             self.is_uncertain = true;
@@ -121,6 +128,7 @@ impl UpgradePreview {
                 self.changes.extend(found.changes);
                 self.risks.extend(found.risks);
                 self.is_assessed = true;
+                return true;
             }
             Ok(ChangePreview::Refused(UpgradeSide::New, findings)) => {
                 self.predicted
@@ -137,6 +145,7 @@ impl UpgradePreview {
             }
             Err(error) => self.cannot_assess(&error.to_string()),
         }
+        false
     }
 
     /// Adds the risks of another assessment that this one lacks.
@@ -437,4 +446,17 @@ impl UpgradePreview {
 
 fn may_refuse(refusal: &str) -> String {
     format!("The pre-upgrade Job may refuse this: {refusal}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_assessed_chart_does_not_vouch_for_the_next() {
+        let (mut preview, values) = (UpgradePreview::default(), serde_json::json!({}));
+        assert!(preview.assess("redis", [OWN_VERSION; 2], [&values; 2]));
+        assert!(!preview.assess("redis", ["999.0.0"; 2], [&values; 2]));
+        assert!(!preview.assess("no-such-chart", [OWN_VERSION; 2], [&values; 2]));
+    }
 }
