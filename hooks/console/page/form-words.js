@@ -3,6 +3,11 @@
 export const formWords = {
   newRelease: ["New release", "新建 Release"],
   install: ["Install", "安装"],
+  dismiss: ["Dismiss", "关闭"],
+  lostSecrets: [
+    "Your draft was restored without values that may be secrets, because the browser does not store those. Enter them again: ",
+    "草稿已恢复。浏览器不保存可能含有机密的值，请重新输入：",
+  ],
   otherChart: ["Choose another chart", "选择其他 Chart"],
   offeringOf: ["Offering based on ", "服务方案，基于 "],
   essentials: ["Essentials", "基本配置"],
