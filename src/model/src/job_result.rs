@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::live_setting::LiveSetting;
+use crate::live_setting::Comparison;
 
 /// The environment variable with which a reader asks for results.
 pub const VARIABLE: &str = "MIDSHIPS_RESULTS";
@@ -16,7 +16,7 @@ pub enum JobResult {
     /// A run would first finish or roll back an earlier plan.
     UnfinishedPlan,
     /// The settings in which the servers differ from both the applied and the planned values.
-    LiveSettings(Vec<LiveSetting>),
+    LiveSettings(Comparison),
     /// The ID of a new backup.
     CreatedBackup(String),
 }

@@ -34,6 +34,39 @@ pub struct LiveSetting {
     pub blocks_restart: bool,
 }
 
+/// The result of comparing a release's servers with its values.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Comparison {
+    /// The differences that were found.
+    pub settings: Vec<LiveSetting>,
+    /// The pods that did not respond, and may differ in any setting.
+    pub unread: Vec<String>,
+    /// What else was not compared. None of it protects data.
+    pub notes: Vec<String>,
+}
+
+impl Comparison {
+    /// The comparison in which none of these pods responded.
+    pub fn failed(pods: impl IntoIterator<Item = String>) -> Self {
+        pods.into_iter().map(|pod| (pod, None)).collect()
+    }
+}
+
+/// Collects each pod's differences, which are `None` if it did not respond.
+impl FromIterator<(String, Option<Vec<LiveSetting>>)> for Comparison {
+    fn from_iter<I: IntoIterator<Item = (String, Option<Vec<LiveSetting>>)>>(pods: I) -> Self {
+        let mut comparison = Self::default();
+        for (pod, settings) in pods {
+            match settings {
+                Some(settings) => comparison.settings.extend(settings),
+                None => comparison.unread.push(pod),
+            }
+        }
+        comparison
+    }
+}
+
 impl LiveSetting {
     /// Why a setting is kept, and the two ways to end that.
     #[must_use]

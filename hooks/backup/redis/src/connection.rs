@@ -69,7 +69,7 @@ pub(crate) fn unavailable(address: &str, why: impl Display) -> Problem {
     Problem::new(
         address,
         why,
-        "check that the servers are ready (`kubectl midships topology`), then retry",
+        "check that the servers are ready (`midships topology`), then retry",
     )
 }
 

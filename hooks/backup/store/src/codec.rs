@@ -219,6 +219,6 @@ pub fn damaged(name: impl std::fmt::Display, why: impl std::fmt::Display) -> Pro
     Problem::new(
         name,
         why,
-        "use an intact copy, or another backup from `kubectl midships backup list`",
+        "use an intact copy, or another backup from `midships backup list`",
     )
 }

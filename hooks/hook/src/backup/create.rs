@@ -276,7 +276,7 @@ fn summary(manifest: &Manifest, unit: &str) -> Result<String, Problem> {
     let items = manifest.items().ok_or_else(|| Problem::new(
         format!("backup {}", manifest.id),
         "it was stored, but this version cannot restore it",
-        "upgrade midships; until then, only a server can load the files from `kubectl midships backup download`",
+        "upgrade midships; until then, only a server can load the files from `midships backup download`",
     ))?;
     Ok(format!(
         "created backup {}: {}, {items} {unit}",

@@ -168,7 +168,7 @@ async fn in_job(
         [] => {
             return Err(refuse(
                 format!("not found in namespace {}", client.namespace()),
-                "see `kubectl midships releases`",
+                "see `midships releases`",
             ));
         }
         several => {

@@ -181,7 +181,7 @@ impl LogsArguments {
         };
         if logs.is_empty() {
             return Err(UserFacingError::absent(format!(
-                "no matching saved log of pod {pod}; list them with `kubectl midships logs {} --saved`",
+                "no matching saved log of pod {pod}; list them with `midships logs {} --saved`",
                 self.named.release
             )));
         }

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_model::job_result::JobResult;
-use midships_model::live_setting::LiveSetting;
 use midships_questions_releases::memory_limits::LoweredLimit;
 
 use crate::families;
@@ -18,7 +17,7 @@ use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log;
-use crate::run::settled::{self, SettledSettings};
+use crate::run::settled::{self, SettledSettings, keep_ready};
 
 /// Prints the plans of one phase, or of both upgrade phases, and changes nothing.
 pub(crate) fn plan(phase: Option<Phase>, source: &JobInput) -> Exit {
@@ -96,20 +95,30 @@ fn compare_servers(
     let mut own_access = access.clone();
     own_access.tls.take_if(|_| !applied.has_tls());
     let limit = |file: &DesiredFile| LoweredLimit::lowest(file.values(), pods.iter());
-    let mut settings = running.live_settings(&own_access, limit(&applied));
+    let mut found = running.live_settings(&own_access, limit(&applied));
+    keep_ready(&mut found.unread, &pods);
     // The servers cannot be reached with new TLS settings before they have restarted.
-    if !settings.is_empty() && applied.has_tls() == file.has_tls() {
-        let known: BTreeSet<_> = settings.into_iter().map(|it| (it.pod, it.name)).collect();
-        settings = release.live_settings(
+    if !found.settings.is_empty() && applied.has_tls() == file.has_tls() {
+        let mut planned = release.live_settings(
             access,
             limit(&applied).filter(|it| Some(*it) == limit(file)),
         );
-        settings.retain(|it| known.contains(&(it.pod.clone(), it.name.clone())));
+        keep_ready(&mut planned.unread, &pods);
+        if planned.unread.iter().all(|pod| found.unread.contains(pod)) {
+            let known: BTreeSet<_> = found
+                .settings
+                .iter()
+                .map(|it| (&it.pod, &it.name))
+                .collect();
+            planned
+                .settings
+                .retain(|it| known.contains(&(&it.pod, &it.name)));
+            found.settings = planned.settings;
+        }
     }
-    let settings = settings.into_iter().map(|it| LiveSetting {
-        is_kept: it.is_kept && unchanged.contains(&it.name),
-        ..it
-    });
-    log::result(&JobResult::LiveSettings(settings.collect()));
+    for setting in &mut found.settings {
+        setting.is_kept &= unchanged.contains(&setting.name);
+    }
+    log::result(&JobResult::LiveSettings(found));
     Some(unchanged)
 }

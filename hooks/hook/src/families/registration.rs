@@ -10,7 +10,7 @@ use midships_actions::checks::RESTARTS;
 use midships_client_kubernetes::JournalAndLeaseStore;
 use midships_engine::step::{Problem, Step};
 use midships_model::change::FieldChange;
-use midships_model::live_setting::LiveSetting;
+use midships_model::live_setting::Comparison;
 use midships_model::model::ChartValues;
 use midships_model::view::ReleaseValues;
 use midships_operations_guards::DeclaredStatefulSet;
@@ -313,13 +313,9 @@ pub(crate) trait Release {
         BTreeMap::new()
     }
 
-    /// The settings in which the responding servers differ from the values. `is_kept` says only that a setting protects data.
-    fn live_settings(
-        &self,
-        _access: &SecretMounts,
-        _limit: Option<LoweredLimit>,
-    ) -> Vec<LiveSetting> {
-        Vec::new()
+    /// Compares the servers' settings with the values. `is_kept` says only that a setting protects data.
+    fn live_settings(&self, _access: &SecretMounts, _limit: Option<LoweredLimit>) -> Comparison {
+        Comparison::default()
     }
 
     /// Whether the operations derive settings from [`RunContext::memory_limit`].

@@ -324,7 +324,7 @@ impl RedriveRun<'_> {
         }
         for id in created.iter().rev() {
             if let Err(problem) = self.cluster.delete(id).await {
-                let remedy = "run `kubectl midships reconcile` to delete it";
+                let remedy = "run `midships reconcile` to delete it";
                 result = result.and(Err(Problem::new(id.to_string(), problem.why, remedy)));
                 break;
             }

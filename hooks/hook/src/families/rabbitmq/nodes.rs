@@ -133,7 +133,7 @@ impl NodeClient {
     }
 
     /// The declared definitions in which the cluster differs, according to the first node that responds.
-    pub(crate) async fn live_settings(&self, values: &Values) -> Vec<LiveSetting> {
+    pub(crate) async fn live_settings(&self, values: &Values) -> Option<Vec<LiveSetting>> {
         let declared = topology::declared(values);
         let ids = declared.keys().cloned().collect();
         for ordinal in 0..values.replicas {
@@ -142,14 +142,11 @@ impl NodeClient {
                 self.reader.objects(address, &ids),
                 self.reader.bookkeeping(address)
             ) {
-                return of_cluster(
-                    &declared,
-                    &without_secrets(&self.credentials, found),
-                    &bookkeeping,
-                );
+                let found = without_secrets(&self.credentials, found);
+                return Some(of_cluster(&declared, &found, &bookkeeping));
             }
         }
-        Vec::new()
+        None
     }
 
     pub(crate) async fn read(

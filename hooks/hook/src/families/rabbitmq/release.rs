@@ -7,12 +7,13 @@ use std::rc::Rc;
 use midships_engine::runner::PlanningTime;
 use midships_engine::step::{Operation, Problem};
 use midships_model::change::FieldChange;
-use midships_model::live_setting::LiveSetting;
+use midships_model::live_setting::Comparison;
 use midships_model::rabbitmq;
 use midships_model::rabbitmq::security::SecretSource;
 use midships_model::view::ReleaseValues;
 use midships_operations_guards::DeclaredStatefulSet;
 use midships_operations_rabbitmq::DesiredRelease;
+use midships_operations_rabbitmq::NodeNames;
 use midships_operations_rabbitmq::live_settings;
 use midships_operations_rabbitmq::release::{self, RabbitmqOperation};
 use midships_operations_rabbitmq::steps::RabbitmqStep;
@@ -45,9 +46,12 @@ pub(crate) struct RabbitmqRelease {
 }
 
 impl RabbitmqRelease {
+    fn names(&self) -> NodeNames {
+        DesiredRelease::new(&self.file, None, String::new()).names
+    }
+
     fn nodes(&self, credentials: Credentials) -> Result<NodeClient, Failure> {
-        let names = DesiredRelease::new(&self.file, None, String::new()).names;
-        NodeClient::new(self.file.full_name.clone(), names, credentials)
+        NodeClient::new(self.file.full_name.clone(), self.names(), credentials)
             .map_err(|error| Failure::Crash(error.to_string()))
     }
 
@@ -170,12 +174,18 @@ impl Release for RabbitmqRelease {
         live_settings::guarded(&self.file.values)
     }
 
-    fn live_settings(&self, access: &SecretMounts, _: Option<LoweredLimit>) -> Vec<LiveSetting> {
+    fn live_settings(&self, access: &SecretMounts, _: Option<LoweredLimit>) -> Comparison {
         let read = || {
             let credentials = Credentials::read(&self.file, credentials::directory(access), true)?;
             block_on(self.nodes(credentials)?.live_settings(&self.file.values))
         };
-        read().unwrap_or_default()
+        match read() {
+            Ok(Some(settings)) => Comparison {
+                settings,
+                ..Comparison::default()
+            },
+            _ => Comparison::failed((0..self.file.values.replicas).map(|it| self.names().pod(it))),
+        }
     }
 
     fn counts(&self, access: &SecretMounts) -> Vec<DataCount> {

@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::Pod;
 use midships_client_redis::{CallError, Client, Credentials};
 use midships_engine::runner::PlanningTime;
 use midships_engine::step::Problem;
-use midships_model::live_setting::LiveSetting;
+use midships_model::live_setting::Comparison;
 use midships_model::redis::authentication::{
     PASSWORD_KEY, PREVIOUS_PASSWORD_KEY, PREVIOUS_PREFIX, PasswordSource,
 };
@@ -140,17 +140,13 @@ impl Release for DesiredRelease {
         settings
     }
 
-    fn live_settings(
-        &self,
-        access: &SecretMounts,
-        limit: Option<LoweredLimit>,
-    ) -> Vec<LiveSetting> {
+    fn live_settings(&self, access: &SecretMounts, limit: Option<LoweredLimit>) -> Comparison {
         let mut desired = self.clone();
         if let Some(limit) = limit {
             desired.reduce_memory(limit.real, limit.declared);
         }
         let read = || block_on(live_settings::read(&credentials::client(access)?, &desired));
-        read().unwrap_or_default()
+        read().unwrap_or_else(|_| Comparison::failed(self.servers().map(|it| it.pod.clone())))
     }
 
     fn adapts_to_memory_limit(&self) -> bool {

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use midships_engine::runner::PlanningTime;
 use midships_engine::step::Problem;
 use midships_model::change::FieldChange;
-use midships_model::live_setting::LiveSetting;
+use midships_model::live_setting::Comparison;
 use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
 use midships_model::rocketmq::conversion;
 use midships_model::view::ReleaseValues;
@@ -181,13 +181,16 @@ impl Release for DesiredRelease {
         settings
     }
 
-    fn live_settings(&self, access: &SecretMounts, _: Option<LoweredLimit>) -> Vec<LiveSetting> {
-        match (self, new_adapter(self, access, false, false)) {
-            (Self::Rocketmq { file }, Ok(servers)) => {
-                block_on(live_settings::read(&servers, &file.desired())).unwrap_or_default()
-            }
-            _ => Vec::new(),
-        }
+    fn live_settings(&self, access: &SecretMounts, _: Option<LoweredLimit>) -> Comparison {
+        let Self::Rocketmq { file } = self else {
+            return Comparison::default();
+        };
+        let desired = file.desired();
+        let read = || {
+            let servers = new_adapter(self, access, false, false)?;
+            block_on(live_settings::read(&servers, &desired))
+        };
+        read().unwrap_or_else(|_| Comparison::failed(live_settings::pods(&desired)))
     }
 
     fn has_elected_masters(&self) -> bool {

@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::Pod;
 use midships_engine::step::{Problem, RequestFailure};
 use midships_engine::world::CommandFault;
 use midships_model::change::FieldChange;
-use midships_model::live_setting::LiveSetting;
+use midships_model::live_setting::{Comparison, LiveSetting};
 use midships_model::view::ReleaseValues;
 use midships_operations_guards::DeclaredStatefulSet;
 use midships_operations_members::{Command, GroupKind, ReplicationGroup, ServerInstruction};
@@ -240,7 +240,8 @@ impl Release for SimulatedFamily {
             .collect()
     }
 
-    fn live_settings(&self, _: &SecretMounts, _: Option<LoweredLimit>) -> Vec<LiveSetting> {
+    fn live_settings(&self, _: &SecretMounts, _: Option<LoweredLimit>) -> Comparison {
+        let responds = self.process.release.mark("silent").is_none();
         let objects = self.process.release.objects();
         let setting = |pod: &Pod| LiveSetting {
             pod: pod.metadata.name.clone().unwrap_or_default(),
@@ -249,7 +250,10 @@ impl Release for SimulatedFamily {
             blocks_restart: true,
             ..LiveSetting::default()
         };
-        objects.live.pods.iter().map(setting).collect()
+        let settings = objects.live.pods.iter().map(setting);
+        settings
+            .map(|it| (it.pod.clone(), responds.then(|| vec![it])))
+            .collect()
     }
 
     fn awaits_all_servers(&self) -> bool {

@@ -129,6 +129,10 @@ const HAZARDS: &[Hazard] = &[
     (&[PreStop], |it, new| { it.object_to("save"); consent_to_stop(it, new); }, Holds(|it| it.has_recorded("loses data in this stop"))),
     (&[PostUpgrade], |it, _| { it.object_to("save"); outdate(it); }, Refusal("has not saved a snapshot")),
     (&[PreUpgrade, WithoutSecret, Restart, Reconcile], |it, new| { changed_by_hand(it, new); outdate(it); }, Refusal("would undo that")),
+    (&[PreUpgrade, Restart, Reconcile], |it, new| { silent_about_settings(it, new); outdate(it); }, Refusal("did not report its settings")),
+    (&[WithoutSecret], |it, new| { silent_about_settings(it, new); outdate(it); }, Holds(|it| it.has_recorded("did not report its settings"))),
+    (&[PreUpgrade, Reconcile], silent_about_settings, Trace("operate")),
+    (&[Schedule], |it, new| { silent_about_settings(it, new); outdate(it); healing_restarts(it, new); }, Holds(|it| !it.has_recorded("load_certificate"))),
     (&[PreStop], changed_by_hand, Refusal("would undo that")),
     (&[PreUpgrade, Reconcile], changed_by_hand, Trace("operate")),
     (&[PostUpgrade], changed_by_hand, Trace("is left as it is")),
@@ -281,6 +285,11 @@ fn denied_change(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
 /// Gives the family a guarded setting, which every server has with another value.
 fn changed_by_hand(it: &Rc<SimulatedRelease>, _: &mut HelmRevision) {
     it.set_mark("guardedValue", "1");
+}
+
+fn silent_about_settings(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
+    changed_by_hand(it, new);
+    it.set_mark("silent", "true");
 }
 
 fn consent_to_stop(_: &Rc<SimulatedRelease>, new: &mut HelmRevision) {

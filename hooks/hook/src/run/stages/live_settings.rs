@@ -1,8 +1,10 @@
 //! Protects the settings that someone has changed by hand to keep data.
 
+use std::time::Duration;
+
 use midships_engine::step::Problem;
 use midships_model::change::ChangeEffect;
-use midships_model::live_setting::LiveSetting;
+use midships_model::live_setting::{Comparison, LiveSetting};
 use midships_operations_guards::objects::ObjectMetadataAccess;
 use midships_questions_releases::memory_limits::LoweredLimit;
 
@@ -12,29 +14,38 @@ use crate::output::failure::Failure;
 use crate::run::environment::Environment;
 use crate::run::installation::InstalledRelease;
 use crate::run::job::JobRun;
-use crate::run::settled::{self, SettledSettings};
+use crate::run::settled::{self, SettledSettings, keep_ready};
+use crate::run::triggers::ReleaseState;
 
-/// The changes by hand that the operations leave.
+/// How many times the servers are read before one counts as silent, and the pause in between.
+const READINGS: u32 = 3;
+const PAUSE: Duration = Duration::from_secs(2);
+/// The values that decide whether a Job can reach the servers.
+const ACCESS_GROUPS: [&str; 3] = ["authentication.", "networkPolicy.", "tls."];
+
+/// The changes by hand that the operations leave, and the ready pods that may have more. A pod that is not ready is skipped, because
+/// a restart may be its repair.
 pub(crate) fn kept(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
-) -> Result<Vec<LiveSetting>, Failure> {
+) -> Result<Comparison, Failure> {
     if run.unchanged_settings.is_empty() {
-        return Ok(Vec::new());
+        return Ok(Comparison::default());
     }
     let values = it
         .rollout
         .applied_desired()
         .map_or(run.file.values(), |it| &it.values);
     let limit = LoweredLimit::lowest(values, it.live.pods.iter());
-    let mut settings = if run.phase == Phase::Before {
+    let mut found = if run.phase == Phase::Before {
         let (release, access) = running(run)?;
         release.live_settings(&access, limit)
     } else {
         run.release.live_settings(run.access, limit)
     };
-    settings.retain(|it| it.is_kept && run.unchanged_settings.contains(&it.name));
-    Ok(settings)
+    (found.settings).retain(|it| it.is_kept && run.unchanged_settings.contains(&it.name));
+    keep_ready(&mut found.unread, &it.live.pods);
+    Ok(found)
 }
 
 /// Refuses an upgrade or an action that restarts or stops a server whose data needs a change by hand.
@@ -58,16 +69,36 @@ pub(crate) fn check_restarts(
     if !restarts_all && due.is_empty() {
         return Ok(());
     }
-    for setting in kept(run, it)? {
-        if setting.blocks_restart
-            && (restarts_all || due.iter().any(|pod| pod.name() == setting.pod))
-        {
-            Err(Problem::new(
-                &setting.field,
-                setting.refusal(),
-                setting.advice(),
-            ))?;
+    let restarts = |name: &String| restarts_all || due.iter().any(|pod| pod.name() == name);
+    let mut found = kept(run, it)?;
+    for _ in 1..READINGS {
+        if found.unread.iter().any(restarts) {
+            run.env.pause(PAUSE);
+            found = kept(run, it)?;
         }
+    }
+    if let Some(setting) = (found.settings.iter()).find(|it| it.blocks_restart && restarts(&it.pod))
+    {
+        Err(Problem::new(
+            &setting.field,
+            setting.refusal(),
+            setting.advice(),
+        ))?;
+    }
+    let silence = "it did not report its settings, so a restart could undo a change by hand that its data needs";
+    // The upgrade may be what lets the Job reach the servers again.
+    let may_repair_access = run.situation().release == ReleaseState::WithoutSecret
+        || it.changes().unwrap_or_default().iter().any(|change| {
+            ACCESS_GROUPS
+                .iter()
+                .any(|group| change.path.starts_with(group))
+        });
+    for pod in found.unread.iter().filter(|pod| restarts(pod)) {
+        if !may_repair_access {
+            let remedy = "retry; if the server stays silent, see `midships doctor`, or restart it with `kubectl delete pod`";
+            Err(Problem::new(format!("pod {pod}"), silence, remedy))?;
+        }
+        run.warn(&[format!("pod {pod}: {silence}")]);
     }
     Ok(())
 }
@@ -77,7 +108,11 @@ pub(crate) fn record(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
-    let warnings: Vec<_> = kept(run, it)?.iter().map(LiveSetting::warning).collect();
+    let warnings: Vec<_> = kept(run, it)?
+        .settings
+        .iter()
+        .map(LiveSetting::warning)
+        .collect();
     run.warn(&warnings);
     let wanted = run.release.guarded_settings();
     if !wanted.is_empty() {

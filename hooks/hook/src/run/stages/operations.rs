@@ -99,7 +99,9 @@ fn scope(run: &JobRun<'_, impl Environment>) -> OperationScope {
             && run.env.mark(degradation::RECONCILED).as_ref() == Some(&run.file.digest)
             // A restart would undo a change by hand that the server's data needs.
             && (it.pending_restarts().is_empty()
-                || live_settings::kept(run, it).is_ok_and(|all| all.iter().all(|it| !it.blocks_restart)))
+                || live_settings::kept(run, it).is_ok_and(|found| {
+                    found.unread.is_empty() && found.settings.iter().all(|it| !it.blocks_restart)
+                }))
     };
     match run.requested.action {
         Some(Action::Rebalance) => OperationScope::Rebalance,

@@ -18,7 +18,7 @@ use crate::vocabulary::Query;
 /// topic, because a starting broker indexes the end of its log again, which could recreate the
 /// queues. It avoids `mqadmin deleteTopic`, which acts on a whole cluster and so may affect the
 /// source.
-pub(super) const REMEDY: &str = "for a master, run `mqadmin cleanUnusedTopic -b ADDRESS`. For a replica, run `kubectl midships rebuild \
+pub(super) const REMEDY: &str = "for a master, run `mqadmin cleanUnusedTopic -b ADDRESS`. For a replica, run `midships rebuild \
     RELEASE POD`; if midships did not install it, send a message to another topic of its group, stop it, and delete the topic's \
     directory in `store/consumequeue`. Then retry the transfer";
 

@@ -10,6 +10,7 @@ mod managed;
 mod manifests;
 mod plan;
 mod preview;
+mod preview_text;
 mod release;
 mod rollback;
 

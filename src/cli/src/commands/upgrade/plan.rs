@@ -13,7 +13,7 @@ use k8s_openapi::api::core::v1::{
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use midships_model::job_result::{self, JobResult};
-use midships_model::live_setting::LiveSetting;
+use midships_model::live_setting::Comparison;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -43,7 +43,7 @@ pub(crate) struct JobPlan {
     pub is_certain: bool,
     /// `None` if the servers were not compared with the values.
     #[serde(skip)]
-    pub live_settings: Option<Vec<LiveSetting>>,
+    pub live_settings: Option<Comparison>,
 }
 
 impl JobPlan {

@@ -1,26 +1,20 @@
-//! The preview of an upgrade, as text and as JSON.
+//! Collects what an upgrade will do, and decides whether it may start.
 
 use midships_generate::{
     ChangeEffect, ChangePreview, FieldChange, Masker, RiskKind, UpgradeRisk, UpgradeSide, change,
-    shown, write_yaml,
+    write_yaml,
 };
-use midships_model::live_setting::{GUARDED_FIELDS, LiveSetting};
+use midships_model::live_setting::{Comparison, GUARDED_FIELDS, LiveSetting};
 use midships_model::version::numbers;
 use serde::Serialize;
 use serde_json::Value;
-use snafu::ResultExt;
 
 use super::kept_defaults::KeptDefaults;
 use super::manifests::PodChanges;
 use super::plan::JobPlan;
-use crate::arguments::{ApplyOptions, Format};
-use crate::commands::change::describe;
+use crate::arguments::ApplyOptions;
 use crate::commands::helm::history::differences;
-use crate::commands::{Error, JsonSnafu, OutputSnafu};
-use crate::printer::Printer;
 
-/// How many live settings the text lists.
-const MAX_SETTINGS: usize = 20;
 const OWN_VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Everything that is known about an upgrade before it starts. `docs/reference/cli.md` describes the JSON form.
@@ -41,6 +35,8 @@ pub(crate) struct UpgradePreview {
     pub diff: Option<String>,
     /// The settings in which the servers differ from both the old and the new values. `None` if they were not compared.
     pub live_settings: Option<Vec<LiveSetting>>,
+    /// The ready pods that did not report their settings, so that `live_settings` may be incomplete.
+    pub uncompared_pods: Vec<String>,
     /// What clients notice of the restarts.
     pub pause: Option<&'static str>,
     /// `None` if the pre-upgrade Job was not planned.
@@ -74,9 +70,9 @@ pub(crate) struct UpgradePreview {
 /// A value that an upgrade changes.
 #[derive(Debug, Serialize)]
 pub(crate) struct ChangedValue {
-    path: String,
-    old: Value,
-    new: Value,
+    pub path: String,
+    pub old: Value,
+    pub new: Value,
 }
 
 impl UpgradePreview {
@@ -296,7 +292,17 @@ impl UpgradePreview {
             list.append(&mut plan.refusals);
         }
         match self.plan.as_mut().and_then(|plan| plan.live_settings.take()) {
-            Some(settings) => certain.extend(self.add_live_settings(settings)),
+            Some(Comparison { settings, unread, notes }) => {
+                self.notes.extend(notes);
+                certain.extend(self.add_live_settings(settings));
+                self.notes.extend((!unread.is_empty()).then(|| {
+                    format!(
+                        "Settings that were changed by hand on {} were not compared, because a server did not respond; see `midships doctor`.",
+                        unread.join(", ")
+                    )
+                }));
+                self.uncompared_pods = unread;
+            }
             None if self.refusals.is_empty() && self.predicted.is_empty() => self
                 .notes
                 .push("Settings that were changed on the servers by hand were not compared; `midships doctor` lists them.".to_owned()),
@@ -318,9 +324,12 @@ impl UpgradePreview {
                 .iter()
                 .any(|it| format!("{}.", change.path).starts_with(&format!("{it}.")))
         };
-        if self.live_settings.is_none()
-            && self.managed_by.is_none()
-            && self.changes.iter().any(is_guarded)
+        let restarts_uncompared = (self.pods.iter().flat_map(|pods| &pods.restart))
+            .any(|pod| self.uncompared_pods.contains(pod));
+        if restarts_uncompared
+            || (self.live_settings.is_none() || !self.uncompared_pods.is_empty())
+                && self.managed_by.is_none()
+                && self.changes.iter().any(is_guarded)
         {
             self.is_assessed = false;
         }
@@ -338,110 +347,6 @@ impl UpgradePreview {
             ));
         }
     }
-
-    /// Prints the preview. In the text, pod names omit `prefix`.
-    pub(crate) fn print(
-        &self,
-        format: Format,
-        prefix: &str,
-        printer: &mut Printer<'_>,
-    ) -> Result<(), Error> {
-        let text = if format == Format::Json {
-            serde_json::to_string_pretty(self).context(JsonSnafu)?
-        } else {
-            self.lines(prefix).join("\n")
-        };
-        printer.data(text).context(OutputSnafu)
-    }
-
-    fn lines(&self, prefix: &str) -> Vec<String> {
-        let others = self.other_changes.iter();
-        let mut lines: Vec<String> = others
-            .map(|it| format!("{}: {} -> {}", it.path, shown(&it.old), shown(&it.new)))
-            .collect();
-        lines.extend(describe(&self.changes, &[]));
-        if lines.is_empty()
-            && self.refusals.is_empty()
-            && !(self.has_unknown_changes && self.managed_by.is_some())
-        {
-            lines.push(
-                "No value changes. The hook Jobs run again, and read the Secrets again.".to_owned(),
-            );
-        }
-        let settings = self.live_settings.as_deref().unwrap_or_default();
-        lines.extend(settings.iter().take(MAX_SETTINGS).map(|it| {
-            if it.is_kept {
-                format!("Live setting kept: {}", it.warning())
-            } else {
-                format!("Live setting reset: {}", it.text)
-            }
-        }));
-        let more = settings.len().saturating_sub(MAX_SETTINGS);
-        lines.extend(
-            (more > 0)
-                .then(|| format!("{more} more live settings differ; --output json lists all")),
-        );
-        lines.extend(describe(&[], &self.risks));
-        if let Some(pods) = &self.pods {
-            let list = |names: &[String]| {
-                names
-                    .iter()
-                    .map(|name| name.replacen(prefix, "", 1))
-                    .collect::<Vec<_>>()
-                    .join(", ")
-            };
-            for (verb, names) in [
-                ("added", &pods.add),
-                ("removed", &pods.remove),
-                ("restarted", &pods.restart),
-            ] {
-                lines.extend((!names.is_empty()).then(|| format!("Pods {verb}: {}", list(names))));
-            }
-            lines.extend(
-                pods.restart
-                    .is_empty()
-                    .then(|| "No pod restarts.".to_owned()),
-            );
-        }
-        for (verb, names) in [
-            ("created or changed", &self.changed_objects),
-            ("deleted", &self.deleted_objects),
-        ] {
-            let names = names.join(", ").replace(prefix, "");
-            lines.extend((!names.is_empty()).then(|| format!("Objects {verb}: {names}")));
-        }
-        lines.extend(self.diff.clone().filter(|diff| !diff.is_empty()));
-        lines.extend(self.pause.map(|pause| format!("Pause: {pause}")));
-        match &self.plan {
-            Some(plan) if !plan.lines.is_empty() => {
-                lines.push("Plan of the pre-upgrade Job:".to_owned());
-                lines.extend(plan.lines.iter().map(|line| format!("  {line}")));
-            }
-            _ => {}
-        }
-        lines.extend(self.notes.iter().cloned());
-        lines.extend(
-            self.refusals
-                .iter()
-                .map(|refusal| format!("REFUSED: {refusal}")),
-        );
-        if self.refusals.is_empty() {
-            lines.extend(
-                (self.helm_command.iter())
-                    .map(|command| format!("Equivalent Helm command:\n  {command}")),
-            );
-            if let Some((owner, values)) = self.managed_by.zip(self.values_to_commit.as_ref()) {
-                lines.push(format!(
-                    "The values of this release belong to {owner}. Commit these there:\n\n{}",
-                    write_yaml(values).trim_end()
-                ));
-                lines.extend(self.secret_values.iter().map(|path| {
-                    format!("# Also commit {path} as in your values file or flags. It holds a secret, so it is not shown.")
-                }));
-            }
-        }
-        lines
-    }
 }
 
 fn may_refuse(refusal: &str) -> String {
@@ -450,6 +355,8 @@ fn may_refuse(refusal: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use clap::{Args, FromArgMatches};
+
     use super::*;
 
     #[test]
@@ -458,5 +365,32 @@ mod tests {
         assert!(preview.assess("redis", [OWN_VERSION; 2], [&values; 2]));
         assert!(!preview.assess("redis", ["999.0.0"; 2], [&values; 2]));
         assert!(!preview.assess("no-such-chart", [OWN_VERSION; 2], [&values; 2]));
+    }
+
+    #[test]
+    fn a_server_that_did_not_respond_is_not_taken_for_unchanged() {
+        for (restarted, is_refused) in [("r-0", true), ("r-1", false)] {
+            let plan = JobPlan {
+                lines: Vec::new(),
+                refusals: Vec::new(),
+                is_certain: true,
+                live_settings: Some(Comparison::failed(["r-0".to_owned()])),
+            };
+            let pods = PodChanges {
+                restart: vec![restarted.to_owned()],
+                ..PodChanges::default()
+            };
+            let mut preview = UpgradePreview {
+                plan: Some(plan),
+                pods: Some(pods),
+                is_assessed: true,
+                ..UpgradePreview::default()
+            };
+            let command = ApplyOptions::augment_args(clap::Command::new("upgrade"));
+            let flags = command.get_matches_from(["upgrade", "r", "--fail-on-data-loss"]);
+            preview.conclude(&ApplyOptions::from_arg_matches(&flags).unwrap());
+            assert!(preview.notes[0].contains("on r-0 were not compared"));
+            assert_eq!(!preview.refusals.is_empty(), is_refused);
+        }
     }
 }
