@@ -26,6 +26,10 @@ pub(crate) struct Chart {
     pub version: String,
     /// Base chart of an offering; null for a built-in chart.
     pub base: Option<String>,
+    /// Display name of an offering; null for a built-in chart.
+    pub title: Option<String>,
+    /// Description of an offering; null for a built-in chart.
+    pub description: Option<String>,
     /// Form files: JSON Schemas, and UI schemas for each form library and language.
     pub files: Vec<String>,
 }
@@ -68,6 +72,8 @@ impl Catalogue {
                 name: model.chart.to_owned(),
                 version: env!("CARGO_PKG_VERSION").to_owned(),
                 base: None,
+                title: None,
+                description: None,
                 files: Vec::new(),
             })
             .collect();
@@ -78,6 +84,8 @@ impl Catalogue {
                 name: offering.name().to_owned(),
                 version: offering.version().to_owned(),
                 base: Some(offering.base().to_owned()),
+                title: Some(offering.texts().0.to_owned()),
+                description: Some(offering.texts().1.to_owned()),
                 files: Vec::new(),
             });
         }

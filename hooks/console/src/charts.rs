@@ -1,9 +1,10 @@
-//! Endpoints for charts: the chart list, the form files, and the preview of a values change.
+//! Endpoints for charts: the chart list, the form files, the servers' settings, and the preview of a values change.
 
 use axum::Json;
 use axum::extract::State;
 use axum::response::Response;
 use midships_generate::{ChangePreview, Finding, UpgradeChanges};
+use midships_model::server_settings::ServerSetting;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -91,6 +92,29 @@ pub(crate) async fn file(
     PathParameters(FormFilePath { file }): PathParameters<FormFilePath>,
 ) -> Result<Response> {
     shared.catalogue().file(&file).await
+}
+
+/// Handles the console's request for the settings of a chart's servers, which requires a signed-in caller.
+pub(crate) async fn settings(
+    State(shared): State<SharedState>,
+    _: AuthenticatedCaller,
+    PathParameters(which): PathParameters<ChartPath>,
+) -> Result<Json<Vec<ServerSetting>>> {
+    list_settings(shared.catalogue(), which).await
+}
+
+/// Lists the settings of the servers of a chart, or of an offering's base chart.
+pub(crate) async fn list_settings(
+    catalogue: &Catalogue,
+    ChartPath { chart }: ChartPath,
+) -> Result<Json<Vec<ServerSetting>>> {
+    let offering = catalogue.find(chart.as_str())?;
+    let task = tokio::task::spawn_blocking(move || {
+        let base = offering.as_ref().map(|offering| offering.base());
+        midships_generate::server_settings(base.unwrap_or(chart.as_str()))
+    });
+    let settings = task.await.map_err(ProblemDetails::bug)?;
+    settings.map(Json).map_err(ProblemDetails::bug)
 }
 
 /// Previews the impact of a values change.

@@ -10,10 +10,10 @@ use axum::{Json, Router, middleware};
 use tokio::net::TcpListener;
 
 use crate::catalogue::Catalogue;
-use crate::charts::FormFilePath;
+use crate::charts::{FormFilePath, list_settings};
 use crate::problem::{ProblemDetails, Result};
 use crate::request::{JsonBody, PathParameters};
-use crate::{listener, page, review, server};
+use crate::{form_input, listener, page, review, server};
 
 const MAX_CONNECTIONS: usize = 64;
 
@@ -74,12 +74,21 @@ fn application(catalogue: Catalogue) -> Router {
     let check = async |State(charts): CatalogueState, PathParameters(which), JsonBody(request)| {
         review::run(&charts, which, request).await
     };
+    let load = async |State(charts): CatalogueState, PathParameters(which), JsonBody(file)| {
+        form_input::read_file(&charts, which, file).await
+    };
+    let settings = async |State(charts): CatalogueState, PathParameters(which)| {
+        list_settings(&charts, which).await
+    };
     let router = Router::new()
         .route("/", get(async || page::render("", page::FORMS_ONLY)))
         .route("/page.js", get(page::script))
         .route("/api/v1/charts", get(list))
         .route("/api/v1/forms/{file}", get(file))
         .route("/api/v1/charts/{chart}/check", post(check))
+        .route("/api/v1/charts/{chart}/load", post(load))
+        .route("/api/v1/charts/{chart}/settings", get(settings))
+        .route("/api/v1/yaml", post(form_input::read_field))
         .layer(middleware::map_request(async |request| {
             require_loopback_host(request)
         }));

@@ -43,7 +43,7 @@ pub(crate) struct ValuesValidationResult {
 /// An error or warning about a field.
 #[derive(Debug, JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
-struct FieldFinding {
+pub(crate) struct FieldFinding {
     /// The field's path; empty for the values as a whole.
     path: String,
     /// The paths of the other fields involved.
@@ -58,6 +58,8 @@ struct FieldFinding {
     allowed: String,
     /// How to fix it.
     hint: String,
+    /// The line in the YAML, from 1; null if the YAML does not contain the value.
+    line: Option<usize>,
 }
 
 impl From<Finding> for FieldFinding {
@@ -74,6 +76,7 @@ impl From<Finding> for FieldFinding {
             found: finding.found,
             allowed: finding.allowed,
             hint: finding.hint,
+            line: finding.place.map(|place| place.line),
         }
     }
 }

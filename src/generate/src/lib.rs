@@ -48,6 +48,7 @@ mod chart;
 mod definitions;
 mod disk;
 mod docs_url;
+mod form_input;
 mod forms;
 mod lint;
 mod monitoring;
@@ -79,6 +80,7 @@ pub use change::{ChangeError, ChangePreview, UpgradeChanges, UpgradeSide, change
 pub use chart::{Error, charts, charts_with, outputs, portal_charts, published_charts};
 pub use disk::{DiskError, FileDifference, OutputPlan, write_files};
 pub use docs_url::{DocsUrl, DocsUrlError};
+pub use form_input::{load_values, read_field};
 pub use lint::LintError;
 pub use midships_model::change::{ChangeEffect, FieldChange};
 pub use midships_model::model::ChartModel;
@@ -96,7 +98,7 @@ pub use redact::{Masker, has_secret, mask_findings};
 pub use registry::models;
 pub use rendered::Chart;
 pub use report::{CheckReport, render, report_schema};
-pub use review::{ValuesReview, review};
+pub use review::{ValuesReview, review, server_settings};
 pub use totals::ResourceTotals;
 pub use validate::advisories::{end_of_life, rejected_directives};
 pub use validate::{

@@ -1,7 +1,8 @@
-//! Everything that a form shows about its current values: errors, warnings and resource totals.
+//! Everything that a form shows beside its fields: errors, warnings, resource totals and the servers' settings.
 
 use midships_model::model::full_name;
-use midships_model::rules::{Finding, HelmRelease};
+use midships_model::rules::{Finding, HelmRelease, Severity};
+use midships_model::server_settings::ServerSetting;
 
 use crate::totals::{self, ResourceTotals};
 use crate::validate::{self, ValidateError, ValidationTarget, advisories};
@@ -31,6 +32,15 @@ pub fn review(
     Ok(of(&ValidationTarget::named(chart)?, text, before, release))
 }
 
+/// Lists the settings of a built-in chart's servers, for a form's search.
+///
+/// # Errors
+/// If no chart has that name.
+pub fn server_settings(chart: &str) -> Result<Vec<ServerSetting>, ValidateError> {
+    let target = ValidationTarget::named(chart)?;
+    Ok(target.entry.model.server_settings(target.base))
+}
+
 pub(crate) fn of(
     target: &ValidationTarget<'_>,
     text: &str,
@@ -48,8 +58,16 @@ pub(crate) fn of(
             Some(before) => validate::forbidden(target, before, text),
             None => advisories::introduced(target, target.base.defaults(), text),
         };
-        findings.extend(advisories::rejected_directives_of(target, text));
     }
+    let mut rejected = advisories::rejected_directives_of(target, text);
+    rejected.retain(|one| findings.iter().all(|error| error.path != one.path));
+    for finding in &mut rejected {
+        // A release that is installed from a form has no parent chart.
+        if before.is_none() && finding.rule == validate::templates::TEMPLATE_IS_DEFINED {
+            finding.severity = Severity::Error;
+        }
+    }
+    findings.extend(rejected);
     let mut warnings = validate::ineffective_values(target, text);
     warnings.extend(advisories::end_of_life_of(target, text));
     warnings.retain(|warning| {

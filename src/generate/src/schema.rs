@@ -289,8 +289,26 @@ pub(crate) fn in_words(pattern: &str) -> &str {
         other => midships_model::rabbitmq::describe_pattern(other)
             .or(midships_model::redis::patterns::describe(other))
             .or(describe_console_pattern(other))
+            .or(describe_name_pattern(other))
             .unwrap_or(other),
     }
+}
+
+fn describe_name_pattern(pattern: &str) -> Option<&'static str> {
+    Some(match pattern {
+        "^[a-z0-9]([a-z0-9-]*[a-z0-9])?$" => "lower-case letters, digits and dashes",
+        "^[0-9a-fA-F.:]+/[0-9]{1,3}$" => "a CIDR such as 10.0.0.0/16 or 192.0.2.7/32",
+        "^[A-Za-z_][A-Za-z0-9_]*$" => "letters, digits and underscores, not beginning with a digit",
+        "^(\\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?)$" => "a namespace name, or *",
+        "^[A-Za-z0-9][A-Za-z0-9._-]*$" => {
+            "letters, digits, dashes, underscores and dots, beginning with a letter or digit"
+        }
+        "^([A-Za-z0-9_][A-Za-z0-9._-]*)?$" => {
+            "letters, digits, dashes, underscores and dots, or empty"
+        }
+        "^([A-Za-z0-9_%|-]+\\*?|\\*)$" => "a name, a prefix followed by *, or *",
+        _ => return None,
+    })
 }
 
 fn describe_console_pattern(pattern: &str) -> Option<&'static str> {

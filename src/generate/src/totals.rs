@@ -19,6 +19,8 @@ pub struct ResourceTotals {
     pub memory_bytes: u64,
     /// Sum of the memory limits, in bytes.
     pub memory_limit_bytes: u64,
+    /// Whether a container has no memory limit, so that the release can use more than that sum.
+    pub is_memory_unlimited: bool,
     /// Sum of the data PVC sizes, in bytes.
     pub storage_bytes: u64,
 }
@@ -81,6 +83,7 @@ pub(crate) fn of(workloads: Vec<Workload>, values: &Value) -> ResourceTotals {
             add(&mut totals.cpu_millicores, request("cpu"), 1);
             add(&mut totals.memory_bytes, request("memory"), 1000);
             add(&mut totals.memory_limit_bytes, limit("memory"), 1000);
+            totals.is_memory_unlimited |= pods > 0 && limit("memory").is_none();
         }
         let storage = &values[if name == "server" {
             "persistence"

@@ -81,6 +81,7 @@ pub mod risk;
 pub mod rocketmq;
 pub mod rocketmq_topic_transfer;
 pub mod rules;
+pub mod server_settings;
 pub mod shell;
 mod stored;
 pub mod support;

@@ -40,6 +40,12 @@ pub trait ChartValues: Default + DeserializeOwned + JsonSchema + Serialize + 'st
         Vec::new()
     }
 
+    /// The paths of the known keys of the `configuration` maps, whether or not users may set them.
+    #[must_use]
+    fn setting_keys() -> Vec<String> {
+        Vec::new()
+    }
+
     /// Adds the downtime, data loss and forbidden changes of an upgrade from these values to new
     /// ones.
     fn assess(&self, _new: &Self, _assessment: &mut UpgradeAssessment) {}
@@ -63,7 +69,8 @@ pub struct ChartModel {
     /// Whether values fit the chart's values struct, without which no rule is checked.
     pub fits: fn(&Value) -> bool,
     check: fn(&[Rule], &Value, Option<&HelmRelease>, &ChartDescription) -> Vec<Finding>,
-    managed_keys: fn() -> Vec<(String, String)>,
+    pub(crate) managed_keys: fn() -> Vec<(String, String)>,
+    pub(crate) setting_keys: fn() -> Vec<String>,
     assess: fn(&Value, &Value, &mut UpgradeAssessment),
     estimate: fn(&Value, &[String]) -> Option<u32>,
 }
@@ -87,6 +94,7 @@ impl ChartModel {
             fits: |values| V::deserialize(values).is_ok(),
             check: check::<V>,
             managed_keys: V::managed_keys,
+            setting_keys: V::setting_keys,
             assess: |old, new, assessment| {
                 if let (Ok(old), Ok(new)) = (V::deserialize(old), V::deserialize(new)) {
                     old.assess(&new, assessment);

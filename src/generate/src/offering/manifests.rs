@@ -196,37 +196,15 @@ impl TemplateChecker<'_> {
                 });
             }
         }
-        // Report a malformed action. The parser returns everything from that action on as plain
-        // text.
-        if let Some(TemplatePiece::Text(rest)) = pieces.last()
-            && let Some(start) = rest.find("{{")
-        {
-            let line = rest[start..].lines().next().unwrap_or_default();
-            self.refuse(
-                format!("the malformed action `{line}`"),
-                "close its quotes, parentheses and braces",
-            );
-        } else if let Some(block) = self.blocks.pop() {
-            self.refuse(
-                format!("`{}` without `end`", block.keyword),
-                "add {{ end }}",
-            );
+        if let Some((found, hint)) = actions::syntax_error(&pieces) {
+            self.refuse(found, hint);
         }
     }
 
     /// Checks one `{{ }}` action for mistakes, and returns the user input that it can print.
     fn action(&mut self, action: &TemplateAction) -> TrackedUserInput {
-        let first = action.pipeline.first().and_then(|command| command.first());
-        let is_block = first.is_some_and(|term| term.is("block"));
-        let keyword = action
-            .head
-            .first()
-            .map_or(if is_block { "block" } else { "" }, String::as_str);
+        let keyword = action.keyword();
         if ["end", "else"].contains(&keyword) && self.blocks.is_empty() {
-            self.refuse(
-                format!("`{keyword}` outside a block"),
-                "remove it, or add its `if`, `with` or `range`",
-            );
             return TrackedUserInput::Nothing;
         }
         if keyword == "end" {
@@ -240,7 +218,7 @@ impl TemplateChecker<'_> {
         } else {
             self.pipeline(&action.pipeline)
         };
-        if ["if", "with", "range", "define", "block"].contains(&keyword) {
+        if actions::BLOCKS.contains(&keyword) {
             self.blocks.push(OpenTemplateBlock {
                 keyword: keyword.to_owned(),
                 variables: self.variables.len(),
@@ -260,7 +238,7 @@ impl TemplateChecker<'_> {
             self.variables
                 .push(((*name).to_owned(), held.unwrap_or_default()));
         }
-        if action.head.is_empty() && !is_block {
+        if keyword.is_empty() {
             printed
         } else {
             TrackedUserInput::Nothing

@@ -355,6 +355,20 @@ impl Offering {
         crate::review::of(&self.target(), text, before, release)
     }
 
+    /// Reads a values file for a form, as [`crate::load_values`] does.
+    ///
+    /// # Errors
+    /// If the form would lose or change a value of the file.
+    pub fn load_values(&self, file: &[u8]) -> Result<Value, Vec<Finding>> {
+        crate::form_input::load(&self.target(), file)
+    }
+
+    /// The offering's display name and its one-sentence description.
+    #[must_use]
+    pub fn texts(&self) -> (&str, &str) {
+        (&self.file.title, &self.file.description)
+    }
+
     /// Warns about a version without security fixes, as [`crate::end_of_life`] does.
     #[must_use]
     pub fn end_of_life(&self, text: &str) -> Vec<Finding> {

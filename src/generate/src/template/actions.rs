@@ -6,6 +6,8 @@ const WIDTH: usize = 130;
 const KEYWORDS: [&str; 9] = [
     "if", "else", "with", "range", "end", "define", "template", "break", "continue",
 ];
+/// The keywords that need an `end`.
+pub(crate) const BLOCKS: [&str; 5] = ["if", "with", "range", "define", "block"];
 
 /// An operand of a command in a Helm template.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -134,6 +136,37 @@ pub(crate) fn parse(mut text: &str) -> Vec<TemplatePiece> {
     pieces
 }
 
+/// The first malformed action or unbalanced block of a parsed template, and how to fix it.
+pub(crate) fn syntax_error(pieces: &[TemplatePiece]) -> Option<(String, &'static str)> {
+    let mut blocks = Vec::new();
+    for piece in pieces {
+        let TemplatePiece::Action(action) = piece else {
+            continue;
+        };
+        match action.keyword() {
+            keyword @ ("end" | "else") if blocks.is_empty() => {
+                let hint = "remove it, or add its `if`, `with` or `range`";
+                return Some((format!("`{keyword}` outside a block"), hint));
+            }
+            "end" => drop(blocks.pop()),
+            keyword if BLOCKS.contains(&keyword) => blocks.push(keyword),
+            _ => {}
+        }
+    }
+    // The parser returns everything from a malformed action on as text.
+    if let Some(TemplatePiece::Text(rest)) = pieces.last()
+        && let Some(start) = rest.find("{{")
+    {
+        let line = rest[start..].lines().next().unwrap_or_default();
+        let hint = "close its quotes, parentheses and braces";
+        return Some((format!("the malformed action `{line}`"), hint));
+    }
+    Some((
+        format!("`{}` without `end`", blocks.pop()?),
+        "add {{ end }}",
+    ))
+}
+
 /// Reads up to a closing parenthesis or the end of the action.
 fn pipeline(rest: &mut &str) -> Pipeline {
     let (mut commands, mut command) = (Vec::new(), Vec::new());
@@ -185,6 +218,14 @@ fn word(rest: &mut &str) -> String {
 }
 
 impl TemplateAction {
+    /// The first word of the action's head, which is empty if the action only prints.
+    pub(crate) fn keyword(&self) -> &str {
+        let first = self.pipeline.first().and_then(|command| command.first());
+        let is_block = first.is_some_and(|term| term.is("block"));
+        let head = self.head.first();
+        head.map_or(if is_block { "block" } else { "" }, String::as_str)
+    }
+
     fn opening(&self) -> String {
         let mark = if self.trims_before { "{{-" } else { "{{" };
         self.head

@@ -62,8 +62,8 @@ pub(crate) fn end_of_life_of(target: &ValidationTarget<'_>, text: &str) -> Vec<F
     })
 }
 
-/// Finds the directives of a values file that a Redis server does not start with. A finding is an error if that is certain for the
-/// image, and otherwise a warning. Helm renders such values, and the preflight Job refuses them.
+/// Finds what passes the chart's schema and rules, but fails later: Redis directives and ACL rules that the preflight Job refuses,
+/// image tags that do not exist, and broken templates. A finding is an error if the failure is certain, and otherwise a warning.
 ///
 /// # Errors
 /// When no chart has that name.
@@ -75,8 +75,17 @@ pub fn rejected_directives(chart: &str, text: &str) -> Result<Vec<Finding>, Vali
 }
 
 pub(crate) fn rejected_directives_of(target: &ValidationTarget<'_>, text: &str) -> Vec<Finding> {
-    let findings = locate(target, text, super::redis::findings).into_iter();
+    let checks = [
+        super::redis::findings,
+        super::acl_rules::findings,
+        super::image_tags::findings,
+        super::templates::findings,
+    ];
+    let findings = locate(target, text, |values| {
+        checks.iter().flat_map(|check| check(values)).collect()
+    });
     findings
+        .into_iter()
         .map(|finding| without_locked(target, finding))
         .collect()
 }

@@ -1,9 +1,11 @@
 //! Validates a user's values: YAML syntax, then the schema and the model's rules. All findings are
 //! reported together.
 
+mod acl_rules;
 pub(crate) mod advisories;
 mod bitnami;
 mod ignored;
+mod image_tags;
 mod judge;
 mod locked;
 mod merge;
@@ -14,6 +16,7 @@ mod redis;
 mod refusals;
 mod size;
 mod target;
+pub(crate) mod templates;
 mod unit;
 
 use midships_model::change::{ChangeEffect, GROW_VOLUMES, field_words};

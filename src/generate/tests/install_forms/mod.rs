@@ -219,3 +219,47 @@ fn the_full_name_follows_overrides() {
         assert_eq!(review.full_name.unwrap(), name);
     }
 }
+
+#[test]
+fn a_server_setting_names_its_field_or_the_extra_configuration() {
+    for (chart, name, expected) in [
+        ("redis", "hz", vec![Some("tuning.configuration")]),
+        (
+            "redis",
+            "lazyfree-lazy-eviction",
+            vec![Some("tuning.lazyFreeing")],
+        ),
+        ("redis-cluster", "port", vec![None]),
+        (
+            "rabbitmq",
+            "disk_free_limit.absolute",
+            vec![Some("tuning.diskFreeLimit")],
+        ),
+        ("rabbitmq", "cluster_formation", vec![None]),
+        (
+            "rocketmq",
+            "maxMessageSize",
+            vec![Some("brokers.configuration"), Some("proxy.configuration")],
+        ),
+        ("rocketmq", "listenPort", vec![None, None]),
+        ("nfs-storage", "hz", vec![]),
+    ] {
+        let settings = midships_generate::server_settings(chart).unwrap();
+        let named = settings.iter().filter(|setting| setting.name == name);
+        let fields: Vec<_> = named.map(|setting| setting.field.as_deref()).collect();
+        assert_eq!(fields, expected, "{chart} {name}");
+    }
+}
+
+#[test]
+fn a_file_is_loaded_unless_the_form_would_change_it() {
+    let load = |text: &str| midships_generate::load_values("rabbitmq", text.as_bytes()).unwrap();
+    assert_eq!(load("replicas: 2").unwrap()["replicas"], 2);
+    for (text, rule) in [
+        ("server: {image: {tag: 4.10}}", "yaml-number"),
+        ("replica: 3", "unknown-field"),
+        ("replicas: 3\n---\nreplicas: 5", "yaml-documents"),
+    ] {
+        assert_eq!(load(text).unwrap_err()[0].rule, rule, "{text}");
+    }
+}

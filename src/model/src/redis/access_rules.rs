@@ -76,7 +76,7 @@ const USER_RULES: Text = message!(" {} ", text("{item}.rules").lowercase());
 pub(crate) const USERS_ARE_VALID: Rule = Rule {
     id: "acl-users-are-valid",
     allowed: "unique names other than default, rules without passwords, and version 6.0 or newer",
-    hint: "keep passwords in the Secret, and configure the default user with authentication.source",
+    hint: "give each user its own name, keep passwords in the Secret, and configure the default user with authentication.source",
     check: each_keyed(
         "authentication.users",
         ITEM_NAME,

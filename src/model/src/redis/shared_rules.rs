@@ -69,6 +69,12 @@ macro_rules! chart_values {
                 $crate::redis::settings::managed_keys(online)
             }
 
+            fn setting_keys() -> Vec<String> {
+                $crate::redis::directives::names()
+                    .map(|name| format!("tuning.configuration.{name}"))
+                    .collect()
+            }
+
             fn assess(&self, new: &Self, assessment: &mut $crate::risk::UpgradeAssessment) {
                 $risks(self, new, assessment);
             }

@@ -168,6 +168,17 @@ impl ChartValues for Values {
         properties::managed_keys()
     }
 
+    fn setting_keys() -> Vec<String> {
+        let keys = |section| {
+            properties::of_section(section)
+                .map(move |(key, _)| format!("{section}.configuration.{key}"))
+        };
+        ["brokers", "nameServers", "proxy"]
+            .into_iter()
+            .flat_map(keys)
+            .collect()
+    }
+
     fn assess(&self, new: &Self, assessment: &mut UpgradeAssessment) {
         risks::assess(self, new, assessment);
     }

@@ -242,6 +242,16 @@ impl ChartValues for Values {
             .collect()
     }
 
+    fn setting_keys() -> Vec<String> {
+        let lists = [
+            super::configuration::SECTIONS,
+            super::configuration::RESERVED,
+        ];
+        let keys = lists.into_iter().flat_map(str::split_whitespace);
+        keys.map(|key| format!("tuning.configuration.{key}"))
+            .collect()
+    }
+
     fn assess(&self, new: &Self, assessment: &mut UpgradeAssessment) {
         super::risks::assess(self, new, assessment);
     }
