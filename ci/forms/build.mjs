@@ -6,12 +6,18 @@ import { build } from "esbuild";
 
 const here = dirname(fileURLToPath(import.meta.url));
 const built = resolve(here, "built");
+/** @param {string} file */
+const isOfPage = (file) => /\/console\/page\/[^/]+$/.test(file);
 /** The form is that of the console's page, with the libraries of this folder. */
 const libraries = {
   name: "libraries",
   setup({ onResolve, resolve: find }) {
+    // This folder lacks the library of the console's own validator.
+    onResolve({ filter: /^\.\/validator\.js$/ }, ({ importer, kind }) => (
+      isOfPage(importer) ? find("@rjsf/validator-ajv8", { kind, resolveDir: here, pluginData: true }) : undefined
+    ));
     onResolve({ filter: /^[^.]/ }, ({ path, kind, importer, pluginData }) => (
-      importer.endsWith("/console/page/form.jsx") && !pluginData ? find(path, { kind, resolveDir: here, pluginData: true }) : undefined
+      isOfPage(importer) && !pluginData ? find(path, { kind, resolveDir: here, pluginData: true }) : undefined
     ));
   },
 };

@@ -22,9 +22,11 @@ await browse(directory, async (/** @type {import("./console-session.mjs").Browse
   const output = async () => yaml.load(await page.locator("#values").innerText());
   /** @param {string} chart */
   const choose = async (chart) => {
-    await page.locator('a[href="#/_new"]').click();
-    await page.locator(`a[href="#/_new/${chart}"]`).click();
-    await page.locator("#form").waitFor();
+    await page.goto(new URL(`#/_new/${chart}`, address).href);
+    await page.getByRole("heading", { name: new RegExp(` ${chart}$`) }).waitFor();
+    // Start without the draft of the last visit.
+    await page.locator("#reset").click();
+    await page.locator("#loaded").getByRole("button").last().click();
   };
   const search = page.locator("[type=search]");
 
@@ -116,7 +118,7 @@ await browse(directory, async (/** @type {import("./console-session.mjs").Browse
   await inputs.first().blur();
   await page.locator("#values", { hasText: "team" }).waitFor();
   await inputs.last().fill("no");
-  await page.locator("#values", { hasText: "team: 'no'" }).waitFor();
+  await page.locator("#values", { hasText: 'team: "no"' }).waitFor();
   await valid();
   await judge("search");
   await search.fill("server.pod.affinity");

@@ -34,19 +34,24 @@ def browse(trial: Trial, script: str, *arguments: object) -> list[Form]:
     return [json.loads(line) for line in result.stdout.splitlines() if line.startswith("{")]
 
 
-def fill_in(trial: Trial) -> tuple[list[Form], list[Form]]:
-    """Return the outputs of `midships form` and of the unmodified form libraries."""
+def browse_own(trial: Trial, script: str, screenshots: Path) -> list[Form]:
+    """Run a browser script against `midships form` with an offering."""
     output([CI / "forms/check", "install"])
-    output(["node", CI / "forms/build.mjs"])
-    screenshots = CACHE / "forms/short"
     shutil.rmtree(screenshots, ignore_errors=True)
     trial.note(f"screenshots: {screenshots}")
     command = [str(program("midships")), "form", "--offering", "docs/offerings/order-queue.yaml"]
     with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, text=True) as server:
         try:
-            own = browse(trial, "short-own.mjs", server.stdout and server.stdout.readline().strip(), screenshots)
+            return browse(trial, script, server.stdout and server.stdout.readline().strip(), screenshots)
         finally:
             server.terminate()
+
+
+def fill_in(trial: Trial) -> tuple[list[Form], list[Form]]:
+    """Return the outputs of `midships form` and of the unmodified form libraries."""
+    screenshots = CACHE / "forms/short"
+    own = browse_own(trial, "short-own.mjs", screenshots)
+    output(["node", CI / "forms/build.mjs"])
     return own, browse(trial, "short-plain.mjs", screenshots)
 
 

@@ -9,6 +9,7 @@ import { flushSync } from "react-dom";
 import { AppBar, Box, Chip, Container, CssBaseline, Link, Paper, Stack, ThemeProvider, Toolbar, Typography, createTheme } from "@mui/material";
 import { JsonFormsPage } from "./json-forms.jsx";
 import { RjsfPage } from "../../../hooks/console/page/form.jsx";
+import { Language } from "../../../hooks/console/page/words.js";
 
 const query = new URLSearchParams(location.search);
 const chart = query.get("chart") ?? "rocketmq";
@@ -81,7 +82,9 @@ function App({ files }) {
       </AppBar>
       <Container maxWidth="md" sx={{ py: 3 }}>
         <Paper variant="outlined" sx={{ p: 3 }}>
-          <Page files={files} language={language} values={library === "rjsf" ? values : shown} onChange={setValues} />
+          <Language value={language}>
+            <Page files={files} language={language} values={library === "rjsf" ? values : shown} onChange={setValues} />
+          </Language>
         </Paper>
         <Box sx={{ mt: 3 }}>
           <Typography variant="subtitle2" color="text.secondary">{words.values}</Typography>

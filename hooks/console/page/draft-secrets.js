@@ -11,7 +11,7 @@ const VARIABLES = ["env", "httpHeaders"];
 const ARGUMENTS = ["args", "command"];
 /** Credentials inside text: templates, YAML that is still being typed, command lines, URLs and ACL rules. */
 const SECRET_TEXT = new RegExp([
-  /(pass(words?|wd|phrase)?|pwd|auth|secret|token|cookie|authorization|credentials?|(access|private|api|secret)[_.-]?key)["']?(\s*[=:]| \S)/,
+  /(pass(words?|wd|phrase)?|pwd|auth|secret|token|cookie|authorization|credentials?|(access|private|api|secret)[_.-]?key)["']?(\s*[=:,]|\s+\S)/,
   /\bkind["']?:\s*["']?Secret\b|\b(stringData|data|env|value)["']?:|PRIVATE KEY|(redis|valkey)-cli/,
   /:\/\/[^\s/]*:\S*@|:\/\/\S*(hook|[?&](sig|key)=)|(^|\s)[<>]\S/,
 ].map(({ source }) => source).join("|"), "i");
@@ -23,7 +23,7 @@ const isObject = (value) => typeof value === "object" && value !== null;
 function isSecret(steps, value, parent) {
   const names = steps.filter((step) => typeof step === "string");
   const [key = "", outer = ""] = names.toReversed();
-  if (["", "{}", "[]", "true", "false", "null", undefined].includes(value === "" ? "" : JSON.stringify(value))) {
+  if (['""', "{}", "[]", "true", "false", "null", undefined].includes(JSON.stringify(value))) {
     return false;
   }
   // A manifest that is being typed may not have its kind yet.

@@ -1,13 +1,12 @@
-// The input for one field, with its help.
-import { useContext, useMemo, useState } from "react";
+// The input for one text, number, choice or switch, with its help.
+import { useContext, useState } from "react";
 import { Autocomplete, Box, FormControlLabel, FormHelperText, ListItemText, MenuItem, Switch, TextField } from "@mui/material";
 import { helpOf, titleOf } from "./form-model.js";
-import { RjsfPage } from "./form.jsx";
 import { Language, useWords } from "./words.js";
 
 /**
  * @typedef {import("./form-model.js").Schema} Schema
- * @typedef {{ field: import("./form-model.js").Field, ui: Schema, value: any, hasError: boolean, onChange: (value: unknown) => void }} Props
+ * @typedef {{ field: { path: string, schema: Schema }, ui?: Schema, value: any, hasError?: boolean, onChange: (value: unknown) => void }} Props
  */
 
 /** Text with its Markdown code spans rendered. @param {{ text: string }} props */
@@ -15,38 +14,22 @@ export function Prose({ text }) {
   return <>{text.split("`").map((part, index) => (index % 2 === 1 ? <code key={index}>{part}</code> : part))}</>;
 }
 
-/** @param {Schema} schema */
-export const isCollection = (schema) => ["array", "object"].includes(schema.type);
-
-/** Lists, maps and free-form YAML use RJSF's editors. @param {Props} props */
-function Collection({ field: { path, schema }, ui, value, onChange }) {
-  const language = useContext(Language);
-  const files = useMemo(() => ({
-    schema: { type: "object", properties: { value: { ...schema, default: schema.type === "array" ? [] : {} } } },
-    ui: { "ui:order": ["value"], value: { ...ui, "ui:options": { level: "basic" } } },
-  }), [schema, ui]);
-  const values = useMemo(() => ({ value }), [value]);
-  return (
-    <Box sx={{ my: -1.5, "& h5": { fontSize: 14 } }}>
-      <RjsfPage files={files} language={language} values={values} idPrefix={path} liveValidate={false}
-        onChange={(/** @type {{ value: unknown }} */ edited) => onChange(edited.value ?? files.schema.properties.value.default)} />
-    </Box>
-  );
-}
+/** An `input` element drops line breaks, so text that may have some needs a `textarea`. @type {(schema: Schema, value: unknown) => boolean} */
+const isMultiline = ({ type, pattern, maxLength = Infinity }, value) => (
+  String(value).includes("\n") || (type === "string" && (pattern ? pattern.includes("CERTIFICATE") : maxLength > 1000))
+);
 
 /** @param {Props} props */
-export function FieldInput(props) {
-  const { field: { path, schema }, ui, value, hasError, onChange } = props;
+export function FieldInput({ field: { path, schema }, ui, value, hasError, onChange }) {
   const language = useContext(Language);
   const word = useWords();
   const [isOpen, setIsOpen] = useState(false);
-  if (isCollection(schema)) {
-    return <Collection {...props} />;
-  }
+  // Decided once, because replacing the element would take the focus from it.
+  const [isLong] = useState(() => isMultiline(schema, value));
   const id = `root.${path}`;
   const label = titleOf(schema, language);
-  const help = <Prose text={helpOf(schema, language)} />;
-  if (schema.type === "boolean") {
+  const help = helpOf(schema, language) && <Prose text={helpOf(schema, language)} />;
+  if (schema.type === "boolean" && !schema.enum) {
     const input = { role: "switch", "aria-describedby": `${id}-help` };
     const control = <Switch id={id} size="small" checked={value === true} slotProps={{ input }} onChange={(_, isOn) => onChange(isOn)} />;
     return <><FormControlLabel label={label} control={control} sx={{ m: 0, gap: 0.5 }} /><FormHelperText id={`${id}-help`}>{help}</FormHelperText></>;
@@ -54,20 +37,21 @@ export function FieldInput(props) {
   const slotProps = { inputLabel: { shrink: true }, formHelperText: { error: false, sx: { mx: 0 } } };
   const common = { id, label, helperText: help, error: hasError, required: schema["x-required"], fullWidth: true, slotProps };
   if (schema.enum) {
+    const blank = schema.enum.includes("") ? word("defaultChoice") : "";
     /** @type {(choice: unknown) => string} */
-    const name = (choice) => String(choice) || word("defaultChoice");
+    const name = (choice) => (typeof choice === "boolean" ? word(choice ? "switchOn" : "switchOff") : String(choice) || blank);
     const notes = schema[language === "en" ? "x-enum-help" : "x-enum-help-zh"] ?? [];
     // The notes of versions repeat the name or describe upgrade paths.
     const meaning = path === "version" ? "" : notes[schema.enum.indexOf(value)];
     return (
       <TextField {...common} select value={value} onChange={(event) => onChange(event.target.value)}
-        helperText={<>{meaning && <Box component="span" sx={{ display: "block", color: "text.primary" }}><Prose text={meaning} /></Box>}{help}</>}
+        helperText={(meaning || help) && <>{meaning && <Box component="span" sx={{ display: "block", color: "text.primary" }}><Prose text={meaning} /></Box>}{help}</>}
         slotProps={{ ...slotProps, select: { displayEmpty: true, renderValue: name } }}>
         {schema.enum.map((/** @type {string} */ choice, /** @type {number} */ index) => {
           // The note of a version starts with its name.
           const note = (notes[index] ?? "").replace(/^(Redis|Valkey) [\d.]+($|[,，。] ?)/, "");
           return (
-            <MenuItem key={choice} value={choice} dense sx={{ maxWidth: 480, whiteSpace: "normal" }}>
+            <MenuItem key={index} value={choice} dense sx={{ maxWidth: 480, whiteSpace: "normal" }}>
               <ListItemText primary={name(choice)} secondary={note && <Prose text={note} />} />
             </MenuItem>
           );
@@ -94,9 +78,9 @@ export function FieldInput(props) {
     );
   }
   // Publishing replaces this field's default, so the default is shown as empty.
-  const placeholder = ui["ui:placeholder"];
+  const placeholder = ui?.["ui:placeholder"];
   return (
-    <TextField {...common} type={schema.type === "integer" ? "number" : "text"} placeholder={placeholder}
+    <TextField {...common} type={schema.type === "integer" ? "number" : "text"} placeholder={placeholder} multiline={isLong} maxRows={12}
       slotProps={{ ...slotProps, htmlInput: { min: schema.minimum, max: schema.maximum, spellCheck: false } }}
       value={placeholder && value === schema.default ? "" : value}
       onChange={({ target }) => enter(placeholder && target.value === "" ? schema.default : target.value)} />

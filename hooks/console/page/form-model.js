@@ -5,6 +5,7 @@ import { canonical } from "./edits.js";
  * @typedef {Record<string, any>} Schema
  * @typedef {Record<string, any>} Values
  * @typedef {{ path: string, schema: Schema, groups: Schema[] }} Field
+ * @typedef {{ name: string, map: string, field: string | null }} Setting
  */
 
 const VERSIONS = ["version", "brokers.image.tag"];
@@ -63,6 +64,18 @@ export function installValues(fields, values) {
     .reduce((output, { path }) => withValue(output, path, at(values, path)), {});
 }
 
+/** The fields in which values differ from the initial ones. @type {(fields: Field[], initial: Values, values: Values) => Values} */
+export function editsOf(fields, initial, values) {
+  return fields
+    .filter(({ path }) => at(values, path) !== undefined && canonical(at(values, path)) !== canonical(at(initial, path)))
+    .reduce((edits, { path }) => withValue(edits, path, at(values, path)), {});
+}
+
+/** The initial values with those edits. @type {(fields: Field[], initial: Values, edits: Values) => Values} */
+export function withEdits(fields, initial, edits) {
+  return fields.filter(({ path }) => at(edits, path) !== undefined).reduce((values, { path }) => withValue(values, path, at(edits, path)), initial);
+}
+
 /** Undoes edits to fields that were revealed and then hidden again. @type {(fields: Field[], old: Values, values: Values) => Values} */
 export function withoutHiddenEdits(fields, old, values) {
   const states = [withDefaults(fields, old), withDefaults(fields, values)];
@@ -94,6 +107,21 @@ export function search(fields, query) {
   const names = ({ path, schema, groups }) => [path, ...[...groups, schema].flatMap((one) => [one.title, one["x-title-zh"]])];
   const byHelp = fields.filter((field) => matches([...names(field), field.schema.description, field.schema["x-help-zh"], field.schema.enum]));
   return [...new Set([...byHelp.filter((field) => matches(names(field))), ...byHelp])];
+}
+
+/**
+ * The server settings that a query names in full or, if there are none, in part. A RabbitMQ setting stands for the keys below it.
+ * @type {(settings: Setting[], query: string) => { matches: Setting[], isExact: boolean }}
+ */
+export function searchSettings(settings, query) {
+  const wanted = query.toLowerCase();
+  const named = settings.filter(({ name }) => isWithin(wanted, name.toLowerCase()));
+  const longest = Math.max(...named.map(({ name }) => name.length));
+  const exact = named.filter(({ name }) => name.length === longest).map((one) => ({ ...one, name: one.name + query.slice(longest) }));
+  const partial = settings.filter(({ name }) => wanted.split(/\s+/).every((word) => name.toLowerCase().includes(word)));
+  // A group of keys may be reserved as a whole, while fields set some of them.
+  const isExact = exact.some(({ field }) => field) || (exact.length > 0 && partial.length <= exact.length);
+  return { matches: isExact ? exact : partial, isExact };
 }
 
 /**

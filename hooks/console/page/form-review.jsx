@@ -1,20 +1,19 @@
 // The server's validation of a form's values: findings and resource totals.
-import { useContext, useEffect, useState } from "react";
+import { useEffect, useState } from "react";
 import { Box, Typography } from "@mui/material";
 import { order } from "./api.js";
-import { Prose } from "./form-field.jsx";
-import { chineseRules } from "./form-words.js";
 import { bytes } from "./units.js";
-import { Language, useWords } from "./words.js";
+import { useWords } from "./words.js";
 
 /**
- * @typedef {{ path: string, related: string[], rule: string, isError: boolean, found: string, allowed: string, hint: string }} Finding
- * @typedef {{ pods: number, cpuMillicores: number, memoryBytes: number, memoryLimitBytes: number, storageBytes: number }} Resources
+ * @typedef {{ path: string, related: string[], rule: string, isError: boolean, found: string, allowed: string, hint: string, line?: number }} Finding
+ * @typedef {{ pods: number, cpuMillicores: number, memoryBytes: number, memoryLimitBytes: number, isMemoryUnlimited: boolean,
+ *   storageBytes: number }} Resources
  * @typedef {{ findings: Finding[], totals?: Resources | null, fullName?: string | null, problem?: Error }} Review
  */
 
 const DEBOUNCE_MILLISECONDS = 300;
-const RETRY_MILLISECONDS = 3000;
+export const RETRY_MILLISECONDS = 3000;
 
 /**
  * Validates values as the user types. `isValid` is false until the response for the current values has arrived.
@@ -45,25 +44,6 @@ export function useReview(chart, request) {
   return { ...review, isValid: review.body === body && !review.problem && !review.findings.some(({ isError }) => isError) };
 }
 
-/** `link` renders a field path that the message mentions. @param {{ finding: Finding, link: (path: string) => import("react").ReactNode }} props */
-export function FindingText({ finding: { rule, found, allowed, hint }, link }) {
-  const word = useWords();
-  const language = useContext(Language);
-  if (rule === "required") {
-    return <>{word("required")}</>;
-  }
-  const summary = language === "en" ? "" : chineseRules[rule] ?? "";
-  // The hints of these rules are about YAML syntax.
-  if (["wrong-type", "wrong-form", "out-of-range"].includes(rule)) {
-    return <Prose text={`${summary}${word("allowed")}${allowed}`} />;
-  }
-  if (summary) {
-    return <>{summary}</>;
-  }
-  const parts = `Allowed: ${allowed}.${hint && ` To fix it, ${hint}.`}`.replaceAll("`", "").split(/\b([a-z]\w*(?:\.[a-z]\w*)+)/);
-  return <>Found {found}. {parts.map((part, index) => (index % 2 === 1 ? <span key={index}>{link(part)}</span> : part))}</>;
-}
-
 /** @param {{ totals?: Resources | null }} props */
 export function Totals({ totals }) {
   const word = useWords();
@@ -86,7 +66,10 @@ export function Totals({ totals }) {
           </div>
         ))}
       </Box>
-      <Typography variant="caption" color="text.secondary">{word("totalsHelp")}{totals ? bytes(totals.memoryLimitBytes) : "–"}</Typography>
+      <Typography variant="caption" color="text.secondary">
+        {!totals && word("totalsUnknown")}
+        {totals && (totals.isMemoryUnlimited ? word("totalsUnlimited") : word("totalsHelp") + bytes(totals.memoryLimitBytes))}
+      </Typography>
     </Box>
   );
 }

@@ -1,47 +1,31 @@
 // The form in RJSF: fields of a group in a grid, advanced and expert ones folded, YAML where no other field fits.
 import { useEffect, useState } from "react";
-import { Accordion, AccordionDetails, AccordionSummary, Box, FormHelperText, TextField, Typography } from "@mui/material";
+import { Accordion, AccordionDetails, AccordionSummary, Box, FormHelperText, Typography } from "@mui/material";
 import ExpandMore from "@mui/icons-material/ExpandMore";
+import { getDefaultRegistry } from "@rjsf/core";
 import { Form, Templates } from "@rjsf/mui";
 import validator from "@rjsf/validator-ajv8";
-import yaml from "js-yaml";
 import { ask } from "./api.js";
+import { freeFormInput } from "./form-editor.jsx";
+import { useRjsfWords } from "./form-rjsf-words.js";
+
+const { ObjectField } = getDefaultRegistry().fields;
 
 const words = {
-  en: { advanced: "Advanced", expert: "Expert", wrong: "Invalid YAML" },
-  "zh-CN": { advanced: "高级", expert: "专家", wrong: "YAML 格式错误" },
+  en: { advanced: "Advanced", expert: "Expert" },
+  "zh-CN": { advanced: "高级", expert: "专家" },
 };
 
-/** Text in YAML for values that no other field shows. */
-function YamlField({ formData, onChange, fieldPathId, schema, uiSchema, formContext, registry }) {
-  const language = (formContext ?? registry?.formContext)?.language ?? "en";
-  const [text, setText] = useState(undefined);
-  const isEmpty = formData === undefined || Object.keys(formData).length === 0;
-  const shown = text ?? (typeof formData === "string" ? formData : isEmpty ? "" : yaml.dump(formData));
-  let wrong = "";
-  try {
-    yaml.load(shown);
-  } catch {
-    wrong = words[language].wrong;
-  }
-  const change = (event) => {
-    setText(event.target.value);
-    try {
-      const read = yaml.load(event.target.value);
-      onChange(read ?? schema.default, fieldPathId?.path);
-    } catch {
-      // Pass the text on, so that validation fails instead of accepting the last valid value.
-      onChange(event.target.value, fieldPathId?.path);
-    }
-  };
-  const help = uiSchema["ui:description"];
-  return (
-    <Box>
-      <TextField fullWidth multiline minRows={2} label={uiSchema["ui:title"]} value={shown} onChange={change} error={wrong !== ""}
-        slotProps={{ htmlInput: { style: { fontFamily: "monospace" } } }} />
-      <FormHelperText error={wrong !== ""}>{wrong || help}</FormHelperText>
-    </Box>
-  );
+/** The page's own editors for maps and for YAML; RJSF's field for the groups. */
+function FreeFormField(properties) {
+  const { formData, onChange, fieldPathId, schema, uiSchema } = properties;
+  const shown = { ...schema, title: uiSchema["ui:title"] ?? schema.title, description: "", ...(uiSchema["ui:field"] && { "x-widget": "yaml" }) };
+  // RJSF turns the entries of a map into properties.
+  const isGroup = schema.properties && !schema.additionalProperties;
+  const Input = isGroup ? undefined : freeFormInput({ ...shown, properties: undefined });
+  return Input
+    ? <Input field={{ path: fieldPathId.path.join("."), schema: shown }} value={formData} onChange={(value) => onChange(value, fieldPathId.path)} />
+    : <ObjectField {...properties} />;
 }
 
 /** A field with its path and help. */
@@ -49,10 +33,9 @@ function FieldTemplate(properties) {
   const { id, children, schema, uiSchema, rawErrors, hidden } = properties;
   const options = uiSchema["ui:options"];
   if (hidden || !options) {
-    // The key of an entry of a mapping is edited beside its value.
-    return <Templates.WrapIfAdditionalTemplate {...properties}><Box data-path={id}>{children}</Box></Templates.WrapIfAdditionalTemplate>;
+    return <Box data-path={id}>{children}</Box>;
   }
-  const ownsHelp = uiSchema["ui:field"] === "yaml" || schema.type === "boolean";
+  const ownsHelp = schema.type === "boolean";
   return (
     <Box data-path={id} data-level={options.level}>
       {children}
@@ -121,7 +104,7 @@ export function useForm(chart, language) {
 }
 
 /** The form. */
-export function RjsfPage({ files, language, values, onChange, idPrefix = "root", liveValidate = true }) {
+export function RjsfPage({ files, language, values, onChange }) {
   return (
     <Form
       schema={files.schema}
@@ -130,11 +113,11 @@ export function RjsfPage({ files, language, values, onChange, idPrefix = "root",
       formContext={{ language }}
       validator={validator}
       idSeparator="."
-      idPrefix={idPrefix}
-      liveValidate={liveValidate}
+      liveValidate
       showErrorList={false}
       onChange={(event) => onChange(event.formData)}
-      fields={{ yaml: YamlField }}
+      fields={{ yaml: FreeFormField, ObjectField: FreeFormField }}
+      translateString={useRjsfWords()}
       templates={{ FieldTemplate, ObjectFieldTemplate, DescriptionFieldTemplate: nothing, FieldHelpTemplate: nothing, FieldErrorTemplate: nothing }}
     >
       <></>

@@ -52,7 +52,7 @@ function View() {
   const [namespace, name] = place[0]?.startsWith("@") ? place.slice(1) : place;
   // No namespace has an underscore in its name.
   if (isFormsOnly || namespace === "_new") {
-    return name ? <Install key={name} chart={name} /> : <ChartList />;
+    return name ? <Install key={name} chart={name} /> : <ChartList prefersOfferings={isFormsOnly} />;
   }
   if (!name) {
     return isFleet() ? <Fleet /> : <Releases />;
@@ -105,10 +105,31 @@ function Page({ onLanguage, onMode }) {
   );
 }
 
+/** A choice that the browser remembers, unless it forbids storage. */
+function usePreference(name) {
+  const [choice, setChoice] = useState(() => {
+    try {
+      return localStorage.getItem(`midships-${name}`);
+    } catch {
+      return null;
+    }
+  });
+  const choose = (next) => {
+    setChoice(next);
+    try {
+      localStorage.setItem(`midships-${name}`, next);
+    } catch {
+      // The choice then lasts until the page is closed.
+    }
+  };
+  return [choice, choose];
+}
+
 function App() {
   const isDark = useMediaQuery("(prefers-color-scheme: dark)");
-  const [mode, setMode] = useState();
-  const [language, setLanguage] = useState(navigator.language.startsWith("zh") ? "zh-CN" : "en");
+  const [mode, setMode] = usePreference("mode");
+  const [chosen, setLanguage] = usePreference("language");
+  const language = (chosen ?? navigator.language).startsWith("zh") ? "zh-CN" : "en";
   const shown = mode ?? (isDark ? "dark" : "light");
   const theme = useMemo(() => themeOf(shown), [shown]);
   useEffect(() => {

@@ -2,19 +2,23 @@
 import { Fragment, useContext, useEffect, useMemo, useState } from "react";
 import { Alert, Box, Button, FormHelperText, Link, ListItemButton, Paper, TextField, Typography } from "@mui/material";
 import ExpandMore from "@mui/icons-material/ExpandMore";
-import { ask } from "./api.js";
-import { FieldInput, Prose, isCollection } from "./form-field.jsx";
-import { at, breadcrumb, essentials, fieldsOf, helpOf, isVisible, isWithin, search, titleOf, unmetConditions, withDefaults } from "./form-model.js";
-import { FindingText } from "./form-review.jsx";
+import { Problem, ask } from "./api.js";
+import { Editor, isCollection } from "./form-editor.jsx";
+import { Prose } from "./form-field.jsx";
+import { FieldFindings, FindingText, Messages } from "./form-findings.jsx";
+import { at, breadcrumb, essentials, fieldsOf, helpOf, isVisible, isWithin, search, searchSettings, titleOf, unmetConditions, withDefaults } from "./form-model.js";
+import { focusInput } from "./form-rows.jsx";
 import { categorize } from "./form-sections.js";
+import { SettingResults } from "./form-settings.jsx";
 import { Language, useWords } from "./words.js";
 
 /**
  * @typedef {import("./form-model.js").Field} Field
  * @typedef {import("./form-model.js").Schema} Schema
  * @typedef {import("./form-review.jsx").Finding} Finding
- * @typedef {{ name: string, version: string, base: string | null, files: string[] }} Chart
- * @typedef {{ chart: Chart, model: Schema, short?: Schema, ui: Record<string, Schema>, fields: Field[], first: Field[] }} Form
+ * @typedef {{ name: string, version: string, base: string | null, title: string | null, description: string | null, files: string[] }} Chart
+ * @typedef {{ chart: Chart, model: Schema, short?: Schema, ui: Record<string, Schema>, fields: Field[], first: Field[],
+ *   settings: import("./form-model.js").Setting[] }} Form
  */
 
 const ESSENTIALS = "essentials";
@@ -26,11 +30,16 @@ const MAX_UNGROUPED = 12;
 async function load(name) {
   /** @type {(kind: string) => Promise<Schema>} */
   const file = (kind) => ask(`forms/${name}.${kind}.json`);
-  const [charts, model, en, zh] = await Promise.all([ask("charts"), file("model"), file("rjsf.ui.en"), file("rjsf.ui.zh-CN")]);
-  const chart = charts.find((/** @type {Chart} */ one) => one.name === name);
-  const short = chart.files.includes(`${name}.short.model.json`) ? await file("short.model") : undefined;
+  const chart = (await ask("charts")).find((/** @type {Chart} */ one) => one.name === name);
+  if (!chart) {
+    throw new Problem({ status: 404, detail: `chart ${name} not found` });
+  }
+  const [model, en, zh, short, settings] = await Promise.all([
+    file("model"), file("rjsf.ui.en"), file("rjsf.ui.zh-CN"),
+    chart.files.includes(`${name}.short.model.json`) ? file("short.model") : undefined, ask(`charts/${name}/settings`),
+  ]);
   const fields = fieldsOf(model);
-  return { chart, model, short, ui: { en, "zh-CN": zh }, fields, first: essentials(fields, short, Boolean(chart.base)) };
+  return { chart, model, short, settings, ui: { en, "zh-CN": zh }, fields, first: essentials(fields, short, Boolean(chart.base)) };
 }
 
 /** Loads the form of a chart or offering. @param {string} name */
@@ -100,14 +109,15 @@ function FieldGrid({ fields, depth, render }) {
  * @param {{ form: Form, values: import("./form-model.js").Values, findings: Finding[], onChange: (path: string, value: unknown) => void,
  *   note?: (path: string) => import("react").ReactNode }} props
  */
-export function ValuesForm({ form: { model, ui, fields, first }, values: given, findings, onChange, note }) {
+export function ValuesForm({ form: { model, ui, fields, first, settings }, values: given, findings, onChange, note }) {
   const word = useWords();
   const language = useContext(Language);
   const start = { section: ESSENTIALS, query: "", isExpanded: false, focus: "" };
   const [view, setView] = useState(start);
   useEffect(() => {
-    const place = document.querySelector(`[data-path="root.${view.focus}"]`);
-    /** @type {HTMLElement | null | undefined} */ (place?.querySelector("[role=combobox], input, textarea, button"))?.focus();
+    const place = document.querySelector(`[data-path="${CSS.escape(`root.${view.focus}`)}"]`);
+    // In a row of a map, the key is already there.
+    focusInput(place?.querySelector(":scope > * > :has([id$=':value'])") ?? place);
   }, [view]);
   const values = useMemo(() => withDefaults(fields, given), [fields, given]);
   const query = view.query.trim();
@@ -122,7 +132,9 @@ export function ValuesForm({ form: { model, ui, fields, first }, values: given, 
   const main = inSection.filter(({ schema }) => schema["x-level"] === level || schema["x-required"]);
   const more = query ? [] : inSection.filter((field) => !main.includes(field));
   const titled = query ? search(first, query).flatMap(({ path }) => fields.filter((field) => field.path === path)) : [];
-  const results = query ? [...new Set([...search(fields, query), ...titled])] : [];
+  const { matches, isExact } = query ? searchSettings(settings, query) : { matches: [], isExact: false };
+  const bySetting = fields.filter(({ path }) => isExact && matches.some(({ field, map }) => field === path && field !== map));
+  const results = query ? [...new Set([...bySetting, ...search(fields, query), ...titled])] : [];
   const browsed = view.section === ESSENTIALS ? first.filter((field) => isVisible(field, values)) : main;
   const listed = query ? results.slice(0, MAX_RESULTS) : browsed;
   const shown = view.isExpanded ? [...listed, ...more] : listed;
@@ -154,48 +166,57 @@ export function ValuesForm({ form: { model, ui, fields, first }, values: given, 
       return <><Typography variant="body2">{titleOf(schema, language)}</Typography><FormHelperText>{word("dependsOn")}{linkTo(unmet)}</FormHelperText></>;
     }
     const own = placed.filter((one) => one.field === field).map(({ finding }) => finding);
-    const hasError = findings.some((one) => one.isError && (own.includes(one) || (one.rule !== "required" && one.related.includes(path))));
+    const ofOthers = own.filter((finding) => !isWithin(finding.path, path));
+    const hasError = findings.some((one) => one.isError && (ofOthers.includes(one) || (one.rule !== "required" && one.related.includes(path))));
     return (
-      <div data-path={`root.${path}`}>
-        <FieldInput field={field} ui={at(ui[language], path)} value={at(values, path)} hasError={hasError} onChange={(value) => onChange(path, value)} />
-        {own.map((finding, index) => (
-          <FormHelperText key={index} role="alert" data-rule={finding.rule} sx={{ color: finding.isError ? "error.main" : "warning.main" }}>
-            {finding.path !== path && <>{isWithin(finding.path, path) ? <code>{finding.path}</code> : linkTo(finding.path)}: </>}
-            <FindingText finding={finding} link={linkTo} />
-          </FormHelperText>
-        ))}
+      <Editor field={field} ui={at(ui[language], path)} value={at(values, path)} hasError={hasError} onChange={(value) => onChange(path, value)}>
+        <Messages path={path} findings={ofOthers} />
         {note?.(path)}
-      </div>
+      </Editor>
     );
   };
+
+  /** @type {(map: string, name: string) => void} */
+  const addSetting = (map, name) => {
+    const entries = at(values, map);
+    onChange(map, Array.isArray(entries) ? [...entries, { [name]: "" }] : { ...entries, [name]: entries[name] ?? "" });
+    setView({ ...start, section: map.split(".")[0], isExpanded: true, focus: `${map}.${name}` });
+  };
+  const settingResults = (
+    <SettingResults settings={matches} fields={fields} link={linkTo} canEdit={(path) => visible.some((field) => field.path === path)} onAdd={addSetting} />
+  );
 
   const group = !query && model.properties[view.section];
   const withErrors = findings.filter(({ isError }) => isError).map(({ path }) => fieldAt(path, fields)?.schema["x-group"]);
   return (
     <Box id="form" sx={{ display: "grid", gridTemplateColumns: { xs: "minmax(0, 1fr)", md: "190px minmax(0, 1fr)" }, gap: 2, alignItems: "start" }}>
       <Sections sections={sections} current={query ? "" : view.section} withErrors={withErrors} onChoose={(section) => setView({ ...start, section })} />
-      <Paper variant="outlined" sx={{ p: 2 }}>
-        <Box sx={{ display: "flex", alignItems: "center", justifyContent: "space-between", gap: 2 }}>
-          <Typography variant="h6" component="h2">{query ? word("searchResults") : sections.get(view.section)}</Typography>
-          <TextField type="search" label={word("searchSettings")} value={view.query}
-            onChange={({ target }) => setView({ ...view, query: target.value, focus: "" })} />
-        </Box>
-        {group && <FormHelperText><Prose text={helpOf(group, language)} /></FormHelperText>}
-        {placed.filter(({ field }) => !field).map(({ finding }, index) => (
-          <Alert key={index} severity={finding.isError ? "error" : "warning"} data-rule={finding.rule} sx={{ mt: 1 }}>
-            {finding.path && <>{linkTo(finding.path)}: </>}<FindingText finding={finding} link={linkTo} />
-          </Alert>
-        ))}
-        <FieldGrid fields={listed} depth={group ? 1 : 0} render={render} />
-        {listed.length === 0 && <Typography color="text.secondary">{word("noSettings")}</Typography>}
-        {results.length > MAX_RESULTS && <Typography color="text.secondary" sx={{ mt: 2 }}>{word("moreResults")}</Typography>}
-        {more.length > 0 && (
-          <Button aria-expanded={view.isExpanded} sx={{ mt: 2 }} onClick={() => setView({ ...view, isExpanded: !view.isExpanded, focus: "" })}>
-            {word(view.isExpanded ? "hideAdvanced" : "showAdvanced")} ({more.length})
-          </Button>
-        )}
-        {view.isExpanded && more.length > 0 && <FieldGrid fields={more} depth={1} render={render} />}
-      </Paper>
+      <FieldFindings value={{ findings, link: linkTo }}>
+        <Paper variant="outlined" sx={{ p: 2 }}>
+          <Box sx={{ display: "flex", alignItems: "center", justifyContent: "space-between", gap: 2 }}>
+            <Typography variant="h6" component="h2">{query ? word("searchResults") : sections.get(view.section)}</Typography>
+            <TextField type="search" label={word("searchSettings")} value={view.query}
+              onChange={({ target }) => setView({ ...view, query: target.value, focus: "" })} />
+          </Box>
+          {group && <FormHelperText><Prose text={helpOf(group, language)} /></FormHelperText>}
+          {placed.filter(({ field }) => !field).map(({ finding }, index) => (
+            <Alert key={index} severity={finding.isError ? "error" : "warning"} data-rule={finding.rule} sx={{ mt: 1 }}>
+              {finding.path && <>{linkTo(finding.path)}: </>}<FindingText finding={finding} />
+            </Alert>
+          ))}
+          {isExact && settingResults}
+          <FieldGrid fields={listed} depth={group ? 1 : 0} render={render} />
+          {!isExact && settingResults}
+          {listed.length + matches.length === 0 && <Typography color="text.secondary">{word("noSettings")}</Typography>}
+          {results.length > MAX_RESULTS && <Typography color="text.secondary" sx={{ mt: 2 }}>{word("moreResults")}</Typography>}
+          {more.length > 0 && (
+            <Button aria-expanded={view.isExpanded} sx={{ mt: 2 }} onClick={() => setView({ ...view, isExpanded: !view.isExpanded, focus: "" })}>
+              {word(view.isExpanded ? "hideAdvanced" : "showAdvanced")} ({more.length})
+            </Button>
+          )}
+          {view.isExpanded && more.length > 0 && <FieldGrid fields={more} depth={1} render={render} />}
+        </Paper>
+      </FieldFindings>
     </Box>
   );
 }
