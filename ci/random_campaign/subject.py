@@ -273,7 +273,8 @@ class Subject:
         self.release.trial.check(text.startswith("{"), f"doctor printed no report: {text[-3000:]}")
         report = json.JSONDecoder().raw_decode(text)[0]
         unchecked = [{"id": "not-checked", **part} for part in report["unknown"] if not self.against]
-        return [finding for finding in report["findings"] if finding["severity"] != "notice"] + unchecked
+        # A revision is only a notice in its first seconds without a Job, but Helm has always ended here.
+        return [finding for finding in report["findings"] if finding["severity"] != "notice" or finding["id"] == "helm-pending"] + unchecked
 
     def preview(self, change: Values) -> dict[str, Any] | None:
         """What `midships change` predicts, unless the new values are invalid."""

@@ -109,7 +109,7 @@ def endpoints(names: dict[str, str]) -> list[dict]:
         required = {"value": "?key=a", names["pod"]: "?uid=a", "log-file": "?name=a", "dead-letters": "?group=a", "resend": "?group=a"}
         query = required.get(path.rpartition("/")[2], "")
         bodies = {names["operation"]: '{"act": "Start"}', "backups": '{"action": "List"}', "actions": '{"action": "reconcile"}'}
-        bodies["resend"] = '{"group": "a", "queues": []}'
+        bodies |= {"resend": '{"group": "a", "queues": []}', "value": '{"key": "a"}'}
         body = bodies.get(path.rpartition("/")[2], "{}")
         for method in operations:
             requests.append({"method": method.upper(), "path": path + query, "body": body if method == "post" else ""})

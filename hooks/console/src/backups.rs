@@ -322,10 +322,7 @@ pub(crate) async fn replace(
     let (collection, name) = (path(BATCH, Some(&place.namespace), "jobs"), job.name_any());
     if let Some(last) = find_by_name(&jobs, &name) {
         if state_of(last) == JobState::Running {
-            let detail = format!(
-                "Job {name} is already running; wait for it to finish, or run `kubectl delete job {name} -n {}`",
-                place.namespace
-            );
+            let detail = format!("Job {name} is already running; wait for it to finish");
             return Err(ProblemDetails::new(StatusCode::CONFLICT, detail));
         }
         cluster

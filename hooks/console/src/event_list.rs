@@ -14,9 +14,6 @@ use crate::problem::Result;
 use crate::releases::ReleasePath;
 use crate::state::SharedState;
 
-/// The maximum number of Events that are returned.
-const MOST: usize = 200;
-
 /// A Kubernetes Event.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -81,12 +78,11 @@ fn release_events(all: &[Event], full_name: &str, names: &BTreeSet<String>) -> V
     });
     let mut own: Vec<ListedEvent> = own.collect();
     own.sort_by(|one, other| other.seen.cmp(&one.seen));
-    own.truncate(MOST);
     own
 }
 
 /// Whether an Event only records that a scheduled self-healing Job was created, ran or finished. These Events are so frequent that
-/// they would push all other Events out of the list.
+/// they would bury all other Events.
 fn is_schedule_noise(event: &Event, full_name: &str) -> bool {
     let object = &event.involved_object;
     let name = object.name.as_deref().unwrap_or_default();

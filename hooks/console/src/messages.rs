@@ -22,6 +22,16 @@ fn limit(asked: Option<BoundedCount<1, 200>>) -> u64 {
     asked.map_or(50, |limit| limit.0.into())
 }
 
+/// Parses the time in a field, to Unix milliseconds.
+fn time(field: &str, text: Option<&str>) -> Result<Option<i64>> {
+    let time = text.map(|text| text.parse().map(Timestamp::as_millisecond));
+    time.transpose().map_err(|_| {
+        ProblemDetails::malformed(format!(
+            "{field}: not a time; write it like 2026-01-31T14:03:00Z"
+        ))
+    })
+}
+
 /// Message search options. A search needs `id`, or `key`, or `topic` and `since`.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -45,14 +55,6 @@ pub(crate) struct MessageSearch {
 
 impl MessageSearch {
     fn search(&self) -> Result<SearchCriteria> {
-        let time = |field: &str, text: Option<&str>| {
-            let time = text.map(|text| text.parse().map(Timestamp::as_millisecond));
-            time.transpose().map_err(|_| {
-                ProblemDetails::malformed(format!(
-                    "{field}: not a time; write it like 2026-01-31T14:03:00Z"
-                ))
-            })
-        };
         let mut search = SearchCriteria::default();
         (search.since, search.until) = (
             time("since", self.since.as_deref())?,
@@ -95,6 +97,9 @@ pub(crate) async fn find(
 pub(crate) struct DeadLetterListOptions {
     /// Consumer group name.
     group: ConsumerGroupName,
+    /// Earliest store time, in RFC 3339 format.
+    #[schemars(extend("format" = "date-time"))]
+    since: Option<String>,
     /// Maximum number of messages to return. Defaults to 50.
     limit: Option<BoundedCount<1, 200>>,
     /// Whether to return bodies and properties.
@@ -109,11 +114,13 @@ pub(crate) async fn dead_letters(
     QueryParameters(asked): QueryParameters<DeadLetterListOptions>,
 ) -> Result<Json<Value>> {
     let (pods, scope) = brokers(&shared, &caller, &which).await?;
+    let since = time("since", asked.since.as_deref())?;
     let found = on_own_thread(move || async move {
-        DeadLetters::ask(
+        DeadLetters::ask_since(
             &pods,
             &scope,
             &asked.group.0,
+            since,
             limit(asked.limit),
             asked.body,
         )

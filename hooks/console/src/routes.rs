@@ -12,9 +12,8 @@ use crate::releases::{self, ReleasePath};
 use crate::request::PathParameters;
 use crate::state::SharedState;
 use crate::{
-    actions, archive, backups, charts, events, features, form_input, health, key_report, live,
-    logs, messages, monitoring, pods, policies, products, review, rotated, sites, starting,
-    terminal,
+    actions, archive, backups, charts, events, features, health, key_report, keys, live, logs,
+    messages, monitoring, pods, policies, products, review, rotated, sites, starting, terminal,
 };
 
 const RELEASE: &str = "/api/v1/namespaces/{namespace}/releases/{release}";
@@ -125,7 +124,6 @@ pub(crate) fn endpoints() -> ApiRouter<SharedState> {
             )
             .layer(DefaultBodyLimit::max(PREVIEW)),
         )
-        .merge(form_routes())
         .api_route(
             "/api/v1/releases",
             get_with(
@@ -147,39 +145,6 @@ pub(crate) fn endpoints() -> ApiRouter<SharedState> {
                 ),
             ),
         )
-}
-
-/// The endpoints that only the forms use.
-fn form_routes() -> ApiRouter<SharedState> {
-    ApiRouter::new()
-        .api_route(
-            "/api/v1/charts/{chart}/settings",
-            get_with(
-                charts::settings,
-                documented(
-                    "listServerSettings",
-                    "List the servers' settings, and their fields.",
-                ),
-            ),
-        )
-        .api_route(
-            "/api/v1/charts/{chart}/load",
-            post_with(
-                form_input::file,
-                documented(
-                    "loadValues",
-                    "Merge a values file over the chart's defaults.",
-                ),
-            ),
-        )
-        .api_route(
-            "/api/v1/yaml",
-            post_with(
-                form_input::field,
-                documented("readYaml", "Read YAML as Helm does."),
-            ),
-        )
-        .layer(DefaultBodyLimit::max(PREVIEW))
 }
 
 /// The endpoints for the page that shows the releases of several Kubernetes clusters.
@@ -407,9 +372,19 @@ fn product_routes() -> ApiRouter<SharedState> {
             ),
         )
         .api_route(
+            "/api/v1/namespaces/{namespace}/releases/{release}/queues",
+            get_with(
+                products::queues,
+                documented(
+                    "listQueues",
+                    "List RabbitMQ queues and streams with their depth, consumers and replicas.",
+                ),
+            ),
+        )
+        .api_route(
             "/api/v1/namespaces/{namespace}/releases/{release}/keys",
             get_with(
-                products::keys,
+                keys::search,
                 documented(
                     "listKeys",
                     "Search Redis or Valkey keys.",
@@ -419,12 +394,20 @@ fn product_routes() -> ApiRouter<SharedState> {
         .api_route(
             "/api/v1/namespaces/{namespace}/releases/{release}/value",
             get_with(
-                products::value,
+                keys::value,
                 documented(
                     "getValue",
                     "Get a key's type, TTL, memory usage and a preview of its value.",
                 ),
-            ),
+            )
+            .post_with(
+                keys::posted_value,
+                documented(
+                    "readValue",
+                    "Like GET, for a key that is too long for a URL. It changes nothing.",
+                ),
+            )
+            .layer(DefaultBodyLimit::max(PREVIEW)),
         )
 }
 

@@ -26,7 +26,7 @@ pub struct TaskRecord {
 
 impl TaskRecord {
     /// All records, by task name.
-    pub(crate) fn all(stored: &StoredJournal) -> impl Iterator<Item = (&str, Self)> {
+    pub fn all(stored: &StoredJournal) -> impl Iterator<Item = (&str, Self)> {
         let entries = stored.data.iter();
         entries.filter_map(|(key, text)| {
             Some((key.strip_prefix(PREFIX)?, serde_json::from_str(text).ok()?))

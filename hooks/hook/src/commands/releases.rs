@@ -268,11 +268,12 @@ impl ReleaseOperations {
         };
         let Operations {
             open,
+            also_open,
             finished,
             holder,
             ..
         } = &self.operations;
-        let open = open.iter().map(|open| {
+        let open = open.iter().chain(also_open).map(|open| {
             let held = open.steps.iter().filter(|step| step.state == "holds");
             let steps = format!("{} of {} steps", held.count(), open.steps.len());
             let what = match (&open.problem, &open.last) {

@@ -25,6 +25,9 @@ pub struct Filter {
 pub struct Queues {
     /// The matching queues, sorted by virtual host and name.
     pub queues: Vec<Queue>,
+    /// The page to continue with, if the limit was reached.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<u32>,
     /// Failed requests, unavailable queues and offline replicas.
     pub problems: Vec<Problem>,
 }
@@ -141,8 +144,18 @@ impl Queue {
 impl Queues {
     /// Reads the queues, page by page, from the first node that responds.
     pub async fn ask(client: &Client, scope: &TargetNodes, filter: &Filter) -> Self {
+        Self::ask_from(client, scope, filter, 1).await
+    }
+
+    /// Like [`Queues::ask`], but starts at a later page of the management API.
+    pub async fn ask_from(
+        client: &Client,
+        scope: &TargetNodes,
+        filter: &Filter,
+        page: u32,
+    ) -> Self {
         let mut found = Self::default();
-        if let Err(problem) = found.read(client, scope, filter).await {
+        if let Err(problem) = found.read(client, scope, filter, page).await {
             found.problems.push(problem);
         }
         // A queue that is declared between two page requests shifts the list, so another queue can appear on both pages.
@@ -163,6 +176,7 @@ impl Queues {
         client: &Client,
         scope: &TargetNodes,
         filter: &Filter,
+        first: u32,
     ) -> Result<(), Problem> {
         let (endpoint, nodes) = responsive(client, &scope.endpoints).await?;
         if let Some(vhost) = &filter.vhost {
@@ -175,7 +189,7 @@ impl Queues {
                 .is_none_or(|vhost| *vhost == queue.vhost)
                 && filter.queue.as_ref().is_none_or(|name| *name == queue.name)
         };
-        for number in 1..u32::MAX {
+        for number in first..u32::MAX {
             let page = client
                 .queue_page(&endpoint.address, number)
                 .await
@@ -190,6 +204,7 @@ impl Queues {
                 break;
             }
             if filter.limit.is_some_and(|limit| self.queues.len() >= limit) {
+                self.next = Some(number + 1);
                 let why = "is truncated; run `midships-hook rabbitmq queues` to see all queues";
                 return Err(Problem::new("the list", why));
             }

@@ -1,6 +1,6 @@
 //! Lists the keys that match a pattern and a type.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use midships_answers::{Column, Problem, QueryResult, or_nothing, table, with_problems};
@@ -14,7 +14,9 @@ use crate::figures;
 use crate::landscape::DiscoveredTopology;
 use crate::query::Query;
 use crate::reading::{number, read, text};
-use crate::scan::{KeyBatch, KeyspaceScan, ProgressCallback, ScanProgress, ScanRateLimit};
+use crate::scan::{
+    KeyBatch, KeyspaceScan, ProgressCallback, ScanPosition, ScanProgress, ScanRateLimit,
+};
 
 /// The filter and the limits of a key search.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -60,6 +62,18 @@ pub struct Key {
     pub master: String,
 }
 
+/// One page of a key search.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct KeyPage {
+    /// The keys of this page. Its progress includes the earlier pages.
+    #[serde(flatten)]
+    pub listing: KeyListing,
+    /// The position of the next page, or `None` if there is none.
+    pub next: Option<String>,
+    /// The number of keys in each database that has any.
+    pub databases: BTreeMap<u32, u64>,
+}
+
 impl KeyListing {
     /// Scans all masters until a limit is reached or the scan is complete.
     pub async fn ask<S: QueryTransport>(
@@ -68,17 +82,44 @@ impl KeyListing {
         wanted: &KeySearch,
         watching: ProgressCallback<'_>,
     ) -> Self {
+        let page = KeyPage::ask(servers, scope, wanted, None, watching).await;
+        page.listing
+    }
+}
+
+impl KeyPage {
+    /// Scans the masters until a limit is reached or the scan is complete.
+    ///
+    /// With `from`, the page ends with a whole batch and may exceed the limit, because `SCAN` cannot
+    /// continue within a batch. Without it, the page is cut to the limit and has no next one.
+    pub async fn ask<S: QueryTransport>(
+        servers: &S,
+        scope: &TargetServers,
+        wanted: &KeySearch,
+        from: Option<&ScanPosition>,
+        watching: ProgressCallback<'_>,
+    ) -> Self {
         let begun = Instant::now();
         let asking = QuerySession::new(servers);
-        let (places, mut problems) = DiscoveredTopology::ask(&asking, scope)
-            .await
-            .keyspace_servers(scope);
+        let topology = DiscoveredTopology::ask(&asking, scope).await;
+        let (mut places, mut problems) = topology.keyspace_servers(scope);
+        // Every page needs the masters in the same order.
+        places.sort_by(|one, other| one.address.cmp(&other.address));
+        let mut databases = BTreeMap::new();
+        let masters = topology.found.iter();
+        for master in masters.filter(|found| places.iter().any(|it| it.reached == found.reached)) {
+            for (number, keys) in crate::topology::databases(&master.information) {
+                *databases.entry(number).or_default() += keys;
+            }
+        }
         let pattern = wanted.pattern.clone();
         let walk = KeyspaceScan::begin(&asking, places, pattern, wanted.rate, None, watching);
         let mut walk = walk.await;
+        if let Some(from) = from {
+            walk.resume(from);
+        }
         let mut seen = BTreeSet::new();
         let mut keys = Vec::new();
-        let mut is_limited = false;
         while let Some(mut portion) = walk.next().await {
             // Drop duplicates, because `SCAN` may return a key twice.
             portion.keys.retain(|key| seen.insert(key.clone()));
@@ -89,25 +130,28 @@ impl KeyListing {
                 })),
                 Err(problem) => problems.push(problem),
             }
-            if keys.len() > wanted.limit {
-                keys.truncate(wanted.limit);
-                is_limited = true;
+            if keys.len() > wanted.limit || begun.elapsed() >= wanted.time {
                 break;
             }
-            if begun.elapsed() >= wanted.time {
-                is_limited = true;
-                break;
-            }
+        }
+        let next = walk.position();
+        let is_cut = from.is_none() && keys.len() > wanted.limit;
+        if is_cut {
+            keys.truncate(wanted.limit);
         }
         let (looked, more) = walk.end();
         problems.extend(more);
         problems.sort();
         problems.dedup();
         Self {
-            keys,
-            looked,
-            is_limited,
-            problems,
+            listing: KeyListing {
+                keys,
+                looked,
+                is_limited: is_cut || next.is_some(),
+                problems,
+            },
+            next: next.filter(|_| from.is_some()),
+            databases,
         }
     }
 }

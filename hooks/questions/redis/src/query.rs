@@ -45,28 +45,28 @@ pub enum Query {
     Memory(Bytes),
     /// How many bytes a string has.
     StringLength(Bytes),
-    /// The first bytes of a string: key and count.
-    StringPart(Bytes, u64),
+    /// Some bytes of a string: key, offset and count.
+    StringPart(Bytes, u64, u64),
     /// How many fields a hash has.
     HashLength(Bytes),
     /// One batch of a hash's fields: key, cursor and approximate count.
     HashPart(Bytes, u64, u64),
     /// How many elements a list has.
     ListLength(Bytes),
-    /// The first elements of a list: key and count.
-    ListPart(Bytes, u64),
+    /// Some elements of a list: key, index and count.
+    ListPart(Bytes, u64, u64),
     /// How many members a set has.
     SetLength(Bytes),
     /// One batch of a set's members: key, cursor and approximate count.
     SetPart(Bytes, u64, u64),
     /// How many members a sorted set has.
     SortedSetLength(Bytes),
-    /// The lowest members of a sorted set, with their scores: key and count.
-    SortedSetPart(Bytes, u64),
+    /// Some members of a sorted set, with their scores: key, rank and count.
+    SortedSetPart(Bytes, u64, u64),
     /// How many entries a stream has.
     StreamLength(Bytes),
-    /// The first entries of a stream: key and count.
-    StreamPart(Bytes, u64),
+    /// Some entries of a stream: key, both parts of the first ID, and count.
+    StreamPart(Bytes, (u64, u64), u64),
     /// The given number of newest slow log entries.
     SlowCommands(u64),
     /// The connections of clients.
@@ -118,6 +118,7 @@ impl Query {
     fn arguments(&self) -> Vec<Vec<u8>> {
         let number = |number: u64| number.to_string().into_bytes();
         let word = |word: &str| word.as_bytes().to_vec();
+        let last = |first: u64, count: u64| number(first.saturating_add(count.saturating_sub(1)));
         match self {
             Self::Information
             | Self::Nodes
@@ -151,12 +152,12 @@ impl Query {
             | Self::SetLength(key)
             | Self::SortedSetLength(key)
             | Self::StreamLength(key) => vec![key.0.clone()],
-            Self::StringPart(key, count) | Self::ListPart(key, count) => {
-                vec![key.0.clone(), number(0), number(count.saturating_sub(1))]
+            Self::StringPart(key, first, count) | Self::ListPart(key, first, count) => {
+                vec![key.0.clone(), number(*first), last(*first, *count)]
             }
-            Self::SortedSetPart(key, count) => {
-                let last = number(count.saturating_sub(1));
-                vec![key.0.clone(), number(0), last, word("WITHSCORES")]
+            Self::SortedSetPart(key, first, count) => {
+                let last = last(*first, *count);
+                vec![key.0.clone(), number(*first), last, word("WITHSCORES")]
             }
             Self::HashPart(key, cursor, count) | Self::SetPart(key, cursor, count) => {
                 vec![
@@ -166,8 +167,12 @@ impl Query {
                     number(*count),
                 ]
             }
-            Self::StreamPart(key, count) => {
-                let all = [word("-"), word("+"), word("COUNT"), number(*count)];
+            Self::StreamPart(key, first, count) => {
+                let first = match first {
+                    (0, 0) => word("-"),
+                    (time, sequence) => word(&format!("{time}-{sequence}")),
+                };
+                let all = [first, word("+"), word("COUNT"), number(*count)];
                 std::iter::once(key.0.clone()).chain(all).collect()
             }
             Self::SlowCommands(count) => vec![number(*count)],

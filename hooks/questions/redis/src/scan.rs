@@ -52,7 +52,30 @@ pub struct ScanProgress {
     pub of: u64,
 }
 
-impl ScanProgress {}
+/// Where a scan continues. Its text is `0` for the start, and otherwise `CURSOR-SCANNED-ADDRESS`.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct ScanPosition {
+    /// The master to continue with. It only selects among the discovered masters, and is never contacted.
+    master: String,
+    cursor: u64,
+    looked: u64,
+}
+
+impl ScanPosition {
+    /// Parses the text of a position.
+    #[must_use]
+    pub fn of(text: &str) -> Option<Self> {
+        if text == "0" {
+            return Some(Self::default());
+        }
+        let mut parts = text.splitn(3, '-');
+        Some(Self {
+            cursor: parts.next()?.parse().ok()?,
+            looked: parts.next()?.parse().ok()?,
+            master: parts.next().filter(|master| !master.is_empty())?.to_owned(),
+        })
+    }
+}
 
 /// A callback that receives the progress of a scan.
 pub type ProgressCallback<'a> = &'a dyn Fn(ScanProgress);
@@ -139,6 +162,36 @@ impl<'a, S: QueryTransport> KeyspaceScan<'a, S> {
             looked: ScanProgress { keys: 0, of },
             problems,
         }
+    }
+
+    /// Skips what an earlier scan over the same masters has covered.
+    pub(crate) fn resume(&mut self, from: &ScanPosition) {
+        if from.master.is_empty() {
+            return;
+        }
+        while let Some(master) = self.ahead.front_mut() {
+            if master.place.address == from.master {
+                (master.cursor, master.looked) = (from.cursor, from.looked.min(master.keys));
+                self.looked.keys += master.looked;
+                return;
+            }
+            self.looked.keys += master.keys;
+            self.ahead.pop_front();
+        }
+        // A cursor is valid only on the server that returned it.
+        let why = "is no longer an available master; start the search again";
+        self.problems.push(Problem::new(&from.master, why));
+    }
+
+    /// The text of the [`ScanPosition`] of the next batch, or `None` if the scan is over.
+    pub(crate) fn position(&self) -> Option<String> {
+        let MasterCursor {
+            place,
+            cursor,
+            looked,
+            ..
+        } = self.ahead.front()?;
+        Some(format!("{cursor}-{looked}-{}", place.address))
     }
 
     /// The next batch of matching keys, which may be empty. Returns `None` when the scan is over.

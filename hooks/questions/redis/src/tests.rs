@@ -59,17 +59,17 @@ fn queries() -> Vec<Query> {
         Query::Encoding(key.clone()),
         Query::Memory(key.clone()),
         Query::StringLength(key.clone()),
-        Query::StringPart(key.clone(), 1),
+        Query::StringPart(key.clone(), 0, 1),
         Query::HashLength(key.clone()),
         Query::HashPart(key.clone(), 0, 1),
         Query::ListLength(key.clone()),
-        Query::ListPart(key.clone(), 1),
+        Query::ListPart(key.clone(), 0, 1),
         Query::SetLength(key.clone()),
         Query::SetPart(key.clone(), 0, 1),
         Query::SortedSetLength(key.clone()),
-        Query::SortedSetPart(key.clone(), 1),
+        Query::SortedSetPart(key.clone(), 0, 1),
         Query::StreamLength(key.clone()),
-        Query::StreamPart(key, 1),
+        Query::StreamPart(key, (0, 0), 1),
         Query::SlowCommands(1),
         Query::Clients,
         Query::OwnClient,
@@ -451,6 +451,37 @@ fn keys_of_all_masters_are_found() {
     let binary = keys(&cluster, &wanted("bin*"));
     assert_snapshot!("keys-binary-text", binary.text());
     assert_json_snapshot!("keys-json", binary);
+}
+
+#[test]
+fn pages_together_have_every_key_once() {
+    let cluster = filled();
+    let page = |search: &KeySearch, from: &str| {
+        let (scope, from) = (scope(FIRST), crate::ScanPosition::of(from).unwrap());
+        let page = crate::KeyPage::ask(&cluster, &scope, search, Some(&from), &|_| {});
+        block_on(page)
+    };
+    let names = |keys: Vec<crate::keys::Key>| Vec::from_iter(keys.into_iter().map(|it| it.key));
+    for (limit, time) in [(3, Duration::MAX), (1_000, Duration::ZERO)] {
+        let search = KeySearch {
+            limit,
+            time,
+            rate: ScanRateLimit::of(400),
+            ..wanted("user:*")
+        };
+        let (mut found, mut next, mut scanned) = (Vec::new(), Some("0".to_owned()), Vec::new());
+        while let Some(from) = next {
+            let page = page(&search, &from);
+            assert_eq!(page.listing.is_limited, page.next.is_some());
+            scanned.push(page.listing.looked.keys);
+            found.extend(page.listing.keys);
+            next = page.next;
+        }
+        assert_eq!(names(found), names(keys(&cluster, &wanted("user:*")).keys));
+        assert!(scanned.len() > 3 && scanned.is_sorted() && scanned.ends_with(&[103]));
+    }
+    let lost = page(&wanted("*"), "5-5-gone:6379").listing;
+    assert!(lost.keys.is_empty() && problems(&lost)[0].contains("start the search again"));
 }
 
 #[test]

@@ -301,7 +301,8 @@ fn measure(landscape: &DiscoveredTopology, servers: &mut [Server]) {
                 .master
                 .as_ref()
                 .and_then(|master| offsets.get(master));
-            let behind = master.zip(server.offset);
+            // Without a link, the offsets may belong to different histories, and a lag of 0 would suggest health.
+            let behind = master.zip(server.offset.filter(|_| server.is_linked == Some(true)));
             // Clamp the lag to 0, because a replica that was queried after its master can appear to
             // be ahead.
             server.behind_bytes = behind.map(|(master, own)| master.saturating_sub(own));
@@ -336,17 +337,18 @@ fn apply_info(server: &mut Server, information: &InfoFields) {
     }
 }
 
-/// The total key count from lines such as `db0:keys=1,expires=0`. Empty databases have no line.
+/// Each database with its key count, from lines such as `db0:keys=1,expires=0`. Empty databases have no line.
+pub(crate) fn databases(information: &InfoFields) -> impl Iterator<Item = (u32, u64)> {
+    information.all().filter_map(|(name, value)| {
+        let number = name.strip_prefix("db")?.parse().ok()?;
+        let keys = crate::landscape::fields(value).get("keys")?.parse().ok()?;
+        Some((number, keys))
+    })
+}
+
+/// The key count of all databases.
 pub(crate) fn keys(information: &InfoFields) -> u64 {
-    let databases = information.all().filter(|(name, _)| {
-        let number = name.strip_prefix("db");
-        number.is_some_and(|number| number.parse::<u32>().is_ok())
-    });
-    let of_each = databases.filter_map(|(_, value)| {
-        let fields = crate::landscape::fields(value);
-        fields.get("keys")?.parse::<u64>().ok()
-    });
-    of_each.sum()
+    databases(information).map(|(_, keys)| keys).sum()
 }
 
 fn sentinels(landscape: &DiscoveredTopology) -> Vec<Sentinel> {

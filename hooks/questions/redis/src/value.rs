@@ -28,6 +28,19 @@ pub struct FetchLimits {
     pub bytes: u64,
 }
 
+/// Where a page of a value starts: at an index, at a scan cursor, or at a stream ID, which alone has a second part.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct ValuePosition(u64, u64);
+
+impl ValuePosition {
+    /// Parses `NUMBER` or `NUMBER-NUMBER`.
+    #[must_use]
+    pub fn of(text: &str) -> Option<Self> {
+        let (first, second) = text.split_once('-').unwrap_or((text, "0"));
+        Some(Self(first.parse().ok()?, second.parse().ok()?))
+    }
+}
+
 /// A key with its value.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -49,6 +62,9 @@ pub struct Value {
     pub length: Option<u64>,
     /// The start of the value, or `None` for a module type.
     pub content: Option<Content>,
+    /// The text of the next page's position, if a page was requested and more may follow.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
     /// The queries that failed.
     pub problems: Vec<Problem>,
 }
@@ -109,12 +125,24 @@ impl Value {
         key: &Bytes,
         limits: FetchLimits,
     ) -> Self {
+        Self::page(servers, scope, key, limits, None).await
+    }
+
+    /// Like [`Value::ask`], but with `from`, it starts there and says where to continue. The page of a hash
+    /// or a set then ends with a whole scan batch, and may exceed the limit.
+    pub async fn page<S: QueryTransport>(
+        servers: &S,
+        scope: &TargetServers,
+        key: &Bytes,
+        limits: FetchLimits,
+        from: Option<ValuePosition>,
+    ) -> Self {
         let mut value = Self {
             key: key.clone(),
             ..Self::default()
         };
         let asking = QuerySession::new(servers);
-        if let Err(problem) = value.fetch(&asking, scope, limits).await {
+        if let Err(problem) = value.fetch(&asking, scope, limits, from).await {
             value.problems.push(problem);
         }
         value
@@ -125,6 +153,7 @@ impl Value {
         asking: &QuerySession<'_, S>,
         scope: &TargetServers,
         limits: FetchLimits,
+        from: Option<ValuePosition>,
     ) -> Result<(), Problem> {
         let key = self.key.clone();
         let mut owner = owner(asking, scope, &key).await?;
@@ -151,8 +180,38 @@ impl Value {
             elements: self.element_limit(limits.elements, length),
             bytes: limits.bytes.min(MOST_BYTES),
         };
-        self.content = Some(content(asking, &mut owner, &kind, &key, limits).await?);
+        let start = from.unwrap_or_default();
+        let (mut content, cursor) = content(asking, &mut owner, &kind, &key, limits, start).await?;
+        let most = usize::try_from(limits.elements).unwrap_or(usize::MAX);
+        match &mut content {
+            Content::Hash(fields) if from.is_none() => fields.truncate(most),
+            Content::Set(members) if from.is_none() => members.truncate(most),
+            _ => {}
+        }
+        self.content = Some(content);
+        self.next = from.and_then(|from| self.position_after(from, cursor, limits.elements));
         Ok(())
+    }
+
+    /// The position after the fetched page, unless the value ends there. `cursor` is that of a hash or a set.
+    fn position_after(&self, from: ValuePosition, cursor: u64, limit: u64) -> Option<String> {
+        let count = self.fetched_count();
+        match self.content.as_ref()? {
+            Content::Hash(_) | Content::Set(_) => (cursor != 0).then(|| cursor.to_string()),
+            Content::Stream(entries) => {
+                // Servers before 6.2 have no exclusive ranges, so compute the next ID.
+                let ValuePosition(time, sequence) = ValuePosition::of(&entries.last()?.id)?;
+                let (time, sequence) = match sequence.checked_add(1) {
+                    Some(sequence) => (time, sequence),
+                    None => (time.checked_add(1)?, 0),
+                };
+                (count >= limit && count < self.length?).then(|| format!("{time}-{sequence}"))
+            }
+            _ => {
+                let end = from.0.saturating_add(count);
+                (count > 0 && end < self.length?).then(|| end.to_string())
+            }
+        }
     }
 
     /// Caps the number of elements so that their estimated size fits `MOST_BYTES`. At least one is
@@ -195,34 +254,42 @@ fn length(kind: &str, key: &Bytes) -> Option<Query> {
     Some(query(key.clone()))
 }
 
-/// Fetches the start of a value of a built-in type.
+/// Fetches part of a value of a built-in type. For a hash or a set, also returns the next scan cursor.
 async fn content<S: QueryTransport>(
     asking: &QuerySession<'_, S>,
     owner: &mut KeyOwner,
     kind: &str,
     key: &Bytes,
     limits: FetchLimits,
-) -> Result<Content, Problem> {
+    ValuePosition(start, sequence): ValuePosition,
+) -> Result<(Content, u64), Problem> {
     let elements = limits.elements;
     let most = usize::try_from(elements).unwrap_or(usize::MAX);
     let (query, expected) = match kind {
         "hash" => {
             let next = |cursor| Query::HashPart(key.clone(), cursor, elements);
-            let mut fields =
-                pairs(&scan_elements(asking, owner, next, most.saturating_mul(2)).await?);
-            fields.truncate(most);
-            return Ok(Content::Hash(fields));
+            let enough = most.saturating_mul(2);
+            let (found, cursor) = scan_elements(asking, owner, next, start, enough).await?;
+            return Ok((Content::Hash(pairs(&found)), cursor));
         }
         "set" => {
             let next = |cursor| Query::SetPart(key.clone(), cursor, elements);
-            let mut members = scan_elements(asking, owner, next, most).await?;
-            members.truncate(most);
-            return Ok(Content::Set(members));
+            let (members, cursor) = scan_elements(asking, owner, next, start, most).await?;
+            return Ok((Content::Set(members), cursor));
         }
-        "string" => (Query::StringPart(key.clone(), limits.bytes), "a string"),
-        "list" => (Query::ListPart(key.clone(), elements), "a list"),
-        "zset" => (Query::SortedSetPart(key.clone(), elements), "a sorted set"),
-        _ => (Query::StreamPart(key.clone(), elements), "a stream"),
+        "string" => (
+            Query::StringPart(key.clone(), start, limits.bytes),
+            "a string",
+        ),
+        "list" => (Query::ListPart(key.clone(), start, elements), "a list"),
+        "zset" => (
+            Query::SortedSetPart(key.clone(), start, elements),
+            "a sorted set",
+        ),
+        _ => (
+            Query::StreamPart(key.clone(), (start, sequence), elements),
+            "a stream",
+        ),
     };
     let answer = owner.ask(asking, &[query]).await?.pop();
     read(&owner.reached, answer, expected, |value| {
@@ -233,17 +300,18 @@ async fn content<S: QueryTransport>(
             _ => Content::Stream(list(value)?.iter().map(entry).collect::<Option<_>>()?),
         })
     })
+    .map(|content| (content, 0))
 }
 
-/// Scans a hash or a set until there are `enough` elements.
+/// Scans a hash or a set from `cursor` until there are `enough` elements, and returns them with the next cursor.
 async fn scan_elements<S: QueryTransport>(
     asking: &QuerySession<'_, S>,
     owner: &mut KeyOwner,
     next: impl Fn(u64) -> Query,
+    mut cursor: u64,
     enough: usize,
-) -> Result<Vec<Bytes>, Problem> {
+) -> Result<(Vec<Bytes>, u64), Problem> {
     let mut elements = Vec::new();
-    let mut cursor = 0;
     for _ in 0..MOST_PORTIONS {
         let answer = owner.ask(asking, &[next(cursor)]).await?.pop();
         let (after, some) = read(&owner.reached, answer, "elements", |value| {
@@ -258,7 +326,7 @@ async fn scan_elements<S: QueryTransport>(
             break;
         }
     }
-    Ok(elements)
+    Ok((elements, cursor))
 }
 
 fn all(value: &Raw) -> Option<Vec<Bytes>> {
@@ -395,6 +463,38 @@ fn format_content(content: &Content) -> String {
             };
             let rows: Vec<_> = entries.iter().map(row).collect();
             table([Column::Text("ID"), Column::Text("FIELDS")], &rows)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_page_says_where_the_value_continues() {
+        let list = || Content::List(vec![Bytes::default(); 2]);
+        let stream = |id: &str| {
+            let (id, fields) = (id.to_owned(), Vec::new());
+            Content::Stream(vec![Entry { id, fields }; 2])
+        };
+        for (content, length, from, cursor, expected) in [
+            (list(), 5, "2", 0, Some("4")),
+            (list(), 4, "2", 0, None),
+            (Content::List(Vec::new()), 4, "2", 0, None),
+            (Content::Set(Vec::new()), 9, "0", 17, Some("17")),
+            (Content::Set(Vec::new()), 9, "17", 0, None),
+            (stream("7-1"), 3, "0", 0, Some("7-2")),
+            (stream("7-18446744073709551615"), 3, "0", 0, Some("8-0")),
+            (stream("7-1"), 2, "0", 0, None),
+        ] {
+            let value = Value {
+                content: Some(content),
+                length: Some(length),
+                ..Value::default()
+            };
+            let next = value.position_after(ValuePosition::of(from).unwrap(), cursor, 2);
+            assert_eq!(next.as_deref(), expected, "{value:?}");
         }
     }
 }

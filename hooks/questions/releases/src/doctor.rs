@@ -56,6 +56,8 @@ mod upkeep;
 mod workloads;
 
 use futures::future::LocalBoxFuture;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
 use midships_answers::Problem;
 
 use self::catalog::FindingKind;
@@ -112,7 +114,8 @@ pub async fn examine_probed(
     diagnose(api, place, DiagnosisDepth::Everything, failures).await
 }
 
-/// The servers and their roles. The report has problems only if the diagnosis has findings about the servers.
+/// The servers and their roles. The report has problems only if the diagnosis has findings about the servers, and its JSON has
+/// these under `findings`.
 ///
 /// # Errors
 /// When the release cannot be read, or its servers cannot be queried.
@@ -129,13 +132,14 @@ fn diagnosed_topology<'a>(
             let (family, access) = families::read(api, place).await?;
             (family.topology)(&access).await
         };
-        let (report, found) =
+        let (mut report, found) =
             futures::try_join!(report, diagnose(api, place, DiagnosisDepth::Servers, &[]))?;
-        let findings = found
-            .findings
-            .iter()
-            .filter(|finding| finding.is_about_servers());
+        let findings: Vec<_> = (found.findings.iter())
+            .filter(|finding| finding.is_about_servers())
+            .collect();
+        report.json["findings"] = serde_json::json!(findings);
         let problems: Vec<_> = findings
+            .iter()
             .map(|it| Problem::new(it.id, format!("({}): {}", it.title, it.evidence.join("; "))))
             .collect();
         // The diagnosis omits the disruption that a running operation causes on purpose. Keep the
@@ -179,6 +183,7 @@ pub(crate) fn diagnose<'a>(
             found.has_queried_servers = found.value_or_record(SERVERS, servers).is_some();
             disks::examine(&seen, disks, &mut found);
         }
+        found.name_pods(&seen.pods.iter().map(Pod::name_any).collect::<Vec<_>>());
         Ok(found.ranked())
     })
 }

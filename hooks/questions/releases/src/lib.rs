@@ -35,11 +35,9 @@ pub mod recorder;
 pub mod releases;
 pub mod replicas;
 pub mod scheduled;
-pub mod servers;
 pub mod summaries;
 
 pub use api::{Api, ReleaseRef, Result, UserFacingError};
 pub use details::{Details, details};
 pub use operations::Operations;
 pub use releases::{Release, Releases, releases};
-pub use servers::ReleaseServerClient;

@@ -1,9 +1,13 @@
 //! Reads the operations of a release from its journal: the open plan with its steps, and the
 //! finished plans.
 
+use std::collections::BTreeSet;
+
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::ConfigMap;
-use midships_engine::journal::{FinishedPlan, Journal, OpenPlan, PlanOutcome, ProgressNote};
+use midships_engine::journal::{
+    FinishedPlan, Journal, OpenPlan, PlanOutcome, ProgressNote, TaskRecord,
+};
 use midships_engine::step::{Moment, Problem as Trouble};
 use midships_engine::world::StoredJournal;
 use schemars::JsonSchema;
@@ -17,11 +21,15 @@ use crate::api::{Api, ReleaseRef, Result};
 pub struct Operations {
     /// The unfinished plan; null if there is none.
     pub open: Option<Plan>,
-    /// Finished plans, newest first.
+    /// The unfinished plans that can exist beside `open`, such as that of a switchover.
+    pub also_open: Vec<Plan>,
+    /// Finished plans, newest first. The journal keeps only the most recent ones.
     pub finished: Vec<PastPlan>,
+    /// The last run of each task that has no plan, such as a backup or a resend.
+    pub tasks: Vec<TaskRun>,
     /// Holder of the operations lease; null if the lease is free.
     pub holder: Option<String>,
-    /// The error if the journal cannot be read. `open` and `finished` are then empty.
+    /// The error if the journal cannot be read. Plans are then missing.
     pub unreadable: Option<String>,
 }
 
@@ -115,6 +123,17 @@ pub struct PastPlan {
     pub problem: Option<PlanProblem>,
 }
 
+/// The last run of a task.
+#[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
+pub struct TaskRun {
+    /// Task name, such as `resend`.
+    pub task: String,
+    /// Its progress or result.
+    pub status: String,
+    /// Time of this status.
+    pub seen: String,
+}
+
 /// Reads the current and past operations of a release.
 ///
 /// # Errors
@@ -130,7 +149,44 @@ pub(crate) async fn read(api: &dyn Api, place: &ReleaseRef) -> Result<Operations
     let holder = lease
         .ok()
         .and_then(|lease| lease.data?.get("holder").cloned());
-    Ok(parse_journal(&stored(journal?), holder))
+    Ok(parse_all_sections(&stored(journal?), holder))
+}
+
+/// The journal that is stored under the keys with a prefix, such as `actions.`.
+pub(crate) fn section(stored: &StoredJournal, prefix: &str) -> StoredJournal {
+    let keys = stored.data.iter();
+    StoredJournal {
+        version: stored.version.clone(),
+        data: keys
+            .filter_map(|(key, text)| Some((key.strip_prefix(prefix)?.to_owned(), text.clone())))
+            .collect(),
+    }
+}
+
+/// Parses a journal with its tasks and all its sections. The sections are found by their keys, so
+/// that those of a newer hook appear too.
+fn parse_all_sections(stored: &StoredJournal, holder: Option<String>) -> Operations {
+    let mut all = parse_journal(stored, holder);
+    let keys = stored.data.keys();
+    let prefixes: BTreeSet<_> = keys.filter_map(|key| key.get(..=key.find('.')?)).collect();
+    for prefix in prefixes {
+        let part = parse_journal(&section(stored, prefix), None);
+        all.also_open.extend(part.open);
+        all.finished.extend(part.finished);
+        let unreadable = part.unreadable.map(|why| format!("{prefix}*: {why}"));
+        all.unreadable = all.unreadable.or(unreadable);
+    }
+    // Compare times, not texts, because the texts have fractions of different lengths.
+    all.finished
+        .sort_by_cached_key(|past| std::cmp::Reverse(past.ended.parse::<Timestamp>().ok()));
+    all.tasks = TaskRecord::all(stored)
+        .map(|(task, record)| TaskRun {
+            task: task.to_owned(),
+            status: record.status,
+            seen: instant(record.moment),
+        })
+        .collect();
+    all
 }
 
 pub(crate) fn stored(map: ConfigMap) -> StoredJournal {
@@ -140,14 +196,14 @@ pub(crate) fn stored(map: ConfigMap) -> StoredJournal {
     }
 }
 
-/// Parses a stored journal. A parse error is returned in the field `unreadable`.
+/// Parses one section of a journal. A parse error is returned in the field `unreadable`.
 pub(crate) fn parse_journal(stored: &StoredJournal, holder: Option<String>) -> Operations {
     match Journal::verify(stored) {
         Ok(journal) => Operations {
             open: journal.open().map(|open| plan(open, journal.note())),
             finished: journal.history().iter().rev().map(past).collect(),
             holder,
-            unreadable: None,
+            ..Operations::default()
         },
         Err(error) => Operations {
             holder,
@@ -222,4 +278,39 @@ fn instant(moment: Moment) -> String {
     Timestamp::from_millisecond(milliseconds)
         .unwrap_or(Timestamp::MAX)
         .to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+
+    /// A released journal with the open plan `change_replicas`, and `drain_shards` in its history.
+    const RECORDED: &str =
+        include_str!("../../../hook/tests/released/2b5d7e4/journals/redis/change_replicas-2.json");
+
+    #[test]
+    fn every_section_and_task_is_in_the_history() {
+        let recorded: BTreeMap<String, String> = serde_json::from_str(RECORDED).unwrap();
+        let mut stored = StoredJournal::default();
+        for prefix in ["actions.", "later."] {
+            let keys = recorded.iter();
+            (stored.data).extend(keys.map(|(key, text)| (format!("{prefix}{key}"), text.clone())));
+        }
+        let task = r#"{"status": "done", "moment": 1000}"#;
+        (stored.data).insert("task.resend".to_owned(), task.to_owned());
+        let one = parse_journal(&section(&stored, "actions."), None);
+        let all = parse_all_sections(&stored, None);
+        assert_eq!((&all.open, &all.unreadable), (&None, &None));
+        assert_eq!(all.also_open.len(), 2);
+        assert_eq!(all.finished.len(), 2 * one.finished.len());
+        assert_eq!(all.finished[..2], [&one.finished[..1]; 2].concat());
+        assert_eq!(all.tasks[0].task, "resend");
+
+        stored.data.insert("later.seal".to_owned(), "0".to_owned());
+        let torn = parse_all_sections(&stored, None);
+        assert_eq!(torn.finished, one.finished);
+        assert!(torn.unreadable.unwrap().starts_with("later.*: "));
+    }
 }

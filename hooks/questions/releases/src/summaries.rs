@@ -81,6 +81,8 @@ pub struct Summary {
     pub source: HealthSource,
     /// What is wrong; null if the release is serving.
     pub cause: Option<String>,
+    /// The cause in Chinese.
+    pub cause_zh: Option<String>,
     /// IDs of the findings about pending work, such as `restart-pending`. Empty if the release was not examined.
     pub pending: Vec<&'static str>,
 }
@@ -106,16 +108,12 @@ impl Summary {
             Health::Degraded | Health::Failed if diagnosis.is_some() => findings
                 .iter()
                 .find(|finding| effect(finding) != Health::Serving)
-                .map(|finding| finding.title),
+                .map(|finding| finding.classified().0),
             Health::Degraded => {
                 let kind = release.pods.and_then(pod_finding);
-                Some(
-                    kind.unwrap_or(FindingKind::StandbyDisconnected)
-                        .definition()
-                        .title,
-                )
+                Some(kind.unwrap_or(FindingKind::StandbyDisconnected))
             }
-            Health::Failed => Some(FindingKind::OperationFailed.definition().title),
+            Health::Failed => Some(FindingKind::OperationFailed),
             _ => None,
         };
         Self {
@@ -130,7 +128,8 @@ impl Summary {
             } else {
                 HealthSource::Kubernetes
             },
-            cause: cause.map(str::to_owned),
+            cause: cause.map(|kind| kind.definition().title.to_owned()),
+            cause_zh: cause.map(|kind| kind.definition().title_zh.to_owned()),
             pending: findings
                 .iter()
                 .filter(|finding| finding.is_pending())
@@ -166,6 +165,7 @@ fn complete(api: &dyn Api, listed: Releases, check: ServerCheck) -> LocalBoxFutu
                 return Summary {
                     health: ReleaseState::Stopped,
                     cause: None,
+                    cause_zh: None,
                     ..Summary::of(release, None)
                 };
             }

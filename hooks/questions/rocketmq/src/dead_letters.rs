@@ -108,6 +108,8 @@ pub struct DeadLetters {
     pub resent: u64,
     /// The oldest dead letters that have not been resent.
     pub messages: Vec<Message>,
+    /// Whether more are waiting after those in `messages`.
+    pub is_cut_off: bool,
     /// Failed requests, and other reasons why the result may be incomplete.
     pub problems: Vec<Problem>,
 }
@@ -121,6 +123,18 @@ impl DeadLetters {
         limit: u64,
         with_content: bool,
     ) -> LocalBoxFuture<'a, Self> {
+        Self::ask_since(brokers, scope, group, None, limit, with_content)
+    }
+
+    /// Like [`DeadLetters::ask`], but reads only those that were stored from `since` on, in Unix milliseconds.
+    pub fn ask_since<'a>(
+        brokers: &'a dyn BrokerTransport,
+        scope: &'a QueryScope,
+        group: &'a str,
+        since: Option<i64>,
+        limit: u64,
+        with_content: bool,
+    ) -> LocalBoxFuture<'a, Self> {
         Box::pin(async move {
             let (masters, problems) = masters(brokers, scope).await;
             let mut found = Self {
@@ -129,13 +143,14 @@ impl DeadLetters {
                 ..Self::default()
             };
             for master in &masters {
-                let read = found.add(master, limit, with_content).await;
+                let read = found.add(master, since, limit, with_content).await;
                 found.problems.extend(read.err());
             }
             found.problems.extend(unknown_group(&masters, group).await);
             found
                 .messages
                 .sort_by(|one, other| one.stored.cmp(&other.stored));
+            found.is_cut_off |= found.messages.len() as u64 > limit;
             found
                 .messages
                 .truncate(limit.try_into().unwrap_or(usize::MAX));
@@ -146,6 +161,7 @@ impl DeadLetters {
     async fn add(
         &mut self,
         master: &Master<'_>,
+        since: Option<i64>,
         limit: u64,
         with_content: bool,
     ) -> Result<(), Problem> {
@@ -153,7 +169,7 @@ impl DeadLetters {
         for DeadLetterQueue {
             queue,
             stored,
-            waiting,
+            mut waiting,
         } in parked(master, &self.group).await?
         {
             self.waiting += waiting.end - waiting.start;
@@ -169,6 +185,12 @@ impl DeadLetters {
                 );
                 return Err(Problem::new(&master.name, why));
             }
+            if let Some(since) = since {
+                waiting.start = master
+                    .first_at(&topic, queue, waiting.clone(), since)
+                    .await?;
+            }
+            self.is_cut_off |= waiting.end - waiting.start > limit;
             let take = |letter: StoredMessage| {
                 let topic = printable(original_topic(&letter, &self.group));
                 self.messages.push(Message {
@@ -190,6 +212,7 @@ impl QueryResult for DeadLetters {
             resent,
             messages,
             problems,
+            ..
         } = self;
         let mut text = format!(
             "Group {} has {waiting} dead letters waiting, and {resent} that were resent.\n",

@@ -60,7 +60,7 @@ pub struct Server {
     pub unlinked_seconds: Option<u64>,
     /// Its replication offset.
     pub offset: Option<u64>,
-    /// A replica's lag in bytes. It is approximate, because the master is queried separately.
+    /// A connected replica's lag in bytes. It is approximate, because the master is queried separately.
     pub behind_bytes: Option<u64>,
     /// The time since a replica's last acknowledgment reached its master.
     pub heard_seconds: Option<u64>,

@@ -1,5 +1,6 @@
 //! A finding, the list that collects them, and its ranking.
 
+use std::collections::BTreeSet;
 use std::fmt::{Display, Write};
 
 use midships_answers::{Problem, QueryResult};
@@ -27,6 +28,8 @@ pub struct Finding {
     pub title_zh: &'static str,
     /// What was observed.
     pub evidence: Vec<String>,
+    /// The release's pods that the evidence is about.
+    pub pods: Vec<String>,
     /// What to do.
     pub advice: String,
     /// A shell command to paste. Empty if no command helps.
@@ -172,6 +175,7 @@ impl Diagnosis {
                     title: definition.title,
                     title_zh: definition.title_zh,
                     evidence: Vec::new(),
+                    pods: Vec::new(),
                     advice: remedy.advice,
                     command: remedy.command,
                     is_fix: remedy.is_fix,
@@ -250,6 +254,19 @@ impl Diagnosis {
             finding.severity == Severity::Critical
                 || finding.kind.definition().nature == FindingRelation::Cause
         })
+    }
+
+    /// Gives each finding the pods that its evidence is about. That is the first pod in a piece of
+    /// evidence: a later one, such as a replica's master, is not at fault.
+    pub(super) fn name_pods(&mut self, pods: &[String]) {
+        let subject = |evidence: &String| {
+            let mut words = evidence.split(|it: char| !it.is_ascii_alphanumeric() && it != '-');
+            words.find_map(|word| pods.iter().find(|pod| *pod == word).cloned())
+        };
+        for finding in &mut self.findings {
+            let subjects: BTreeSet<_> = finding.evidence.iter().filter_map(subject).collect();
+            finding.pods = subjects.into_iter().collect();
+        }
     }
 
     /// Ranks the findings, worst first.

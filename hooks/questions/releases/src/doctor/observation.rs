@@ -46,6 +46,8 @@ pub(super) struct HelmHistory {
     pub revisions: Vec<(u64, String)>,
     /// Helm's description of the newest revision.
     pub description: String,
+    /// When the newest revision was created.
+    pub created: Option<Timestamp>,
     /// The top-level chart of the newest revision.
     pub chart: String,
     /// The number and the manifest of the revision that is in the cluster.
@@ -535,6 +537,8 @@ async fn helm(
     };
     Ok(HelmHistory {
         revisions,
+        created: (newest.created())
+            .and_then(|time| Timestamp::from_millisecond(time.try_into().ok()?).ok()),
         chart: newest.chart().unwrap_or_default().to_owned(),
         is_server_side: applied.as_ref().is_some_and(Revision::is_server_side),
         applied: applied.map(|it| (it.number, it.manifest().to_owned())),

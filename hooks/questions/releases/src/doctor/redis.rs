@@ -8,7 +8,7 @@ use midships_client_redis::{CallError, InfoFields, SLOTS};
 use midships_model::monitoring::redis::Thresholds;
 use midships_model::redis::persistence::PersistenceMode;
 use midships_model::redis::replication::Role;
-use midships_model::view;
+use midships_model::{redis_sentinel, view};
 use midships_questions_redis::topology::{ReplicationRole, Server};
 use midships_questions_redis::{Query, QueryTransport, Topology};
 use midships_risks::stop_risk::StopRisk;
@@ -20,6 +20,7 @@ use super::redis_inspection::{self, ServerInspection, WriteOutcome};
 use super::{absence, cluster_standby};
 use crate::access::ReleaseConnectionInfo;
 use crate::api::Result;
+use crate::details::component_of;
 use crate::families::redis::{connect, sentinels, with_sentinels};
 
 const AT_ONCE: usize = 16;
@@ -412,7 +413,18 @@ fn masters(seen: &ReleaseSnapshot, reports: &ServerReports, found: &mut Diagnosi
         .map(|(pod, _)| pod)
         .collect();
     let inspect = |advice| Remedy::inspect(advice, seen.cli("topology", ""));
-    let restore = "Restore the missing servers with their volumes.";
+    let sets = seen.sets.iter().flatten();
+    let wanted: i32 = sets
+        .filter(|set| component_of(&set.metadata).as_deref() == Some("server"))
+        .filter_map(|set| set.spec.as_ref()?.replicas)
+        .sum();
+    let advice = if i32::try_from(responding.len()).is_ok_and(|count| count < wanted) {
+        "Restore the missing servers with their volumes."
+    } else if seen.desired.chart == redis_sentinel::CHART {
+        "All servers respond, so the Sentinels must elect one. Restore a majority of them and their network, and read their logs. Do not run REPLICAOF NO ONE."
+    } else {
+        "All servers respond. Their logs say why none has taken over."
+    };
     match reports.topology.slots_served {
         Some(served) if served < SLOTS => {
             absence::examine_shards(seen, &masters, &responding, found);
@@ -420,7 +432,7 @@ fn masters(seen: &ReleaseSnapshot, reports: &ServerReports, found: &mut Diagnosi
                 if seen.is_complete() && reports.servers.values().all(std::result::Result::is_ok) {
                     seen.reconcile(UNASSIGNED)
                 } else {
-                    inspect(restore)
+                    inspect(advice)
                 };
             found.add(
                 FindingKind::NoMaster,
@@ -444,7 +456,7 @@ fn masters(seen: &ReleaseSnapshot, reports: &ServerReports, found: &mut Diagnosi
             found.add(
                 FindingKind::NoMaster,
                 "no server responds as a master",
-                inspect(restore),
+                inspect(advice),
             );
         }
         None if masters.len() > 1 => {

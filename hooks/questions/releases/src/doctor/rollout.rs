@@ -6,7 +6,7 @@ use kube::ResourceExt;
 use midships_client_kubernetes::degradation;
 use midships_engine::journal::ACTION_JOURNAL;
 
-use super::catalog::FindingKind;
+use super::catalog::{FindingKind, Severity};
 use super::finding::{Diagnosis, Remedy};
 use super::observation::{ReleaseSnapshot, is_outdated};
 use crate::backup_jobs::BackupAction;
@@ -18,6 +18,9 @@ use crate::releases::{is_outdated_failure, job_finding};
 /// The annotation that the hook puts on a pod when it skips the pod's restart, because only the
 /// chart version changed.
 const SKIPPED_TEMPLATE: &str = "midships/skipped-template";
+
+/// How long Helm may work without a Job, before, between and after its hooks, until it counts as gone.
+const HELM_PAUSE_SECONDS: i64 = 30;
 
 /// Examines the deployment of the release, and returns whether an operation is running.
 pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) -> bool {
@@ -182,12 +185,8 @@ fn plan(seen: &ReleaseSnapshot, journal: &Operations, found: &mut Diagnosis) {
 /// Reports a user-started switchover or rebuild that has not finished. The journal stores these in
 /// a separate section, so that older hook versions ignore their steps.
 fn action(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
-    let mut stored = operations::stored(seen.map("journal").cloned().unwrap_or_default());
-    let section = stored
-        .data
-        .into_iter()
-        .filter_map(|(key, text)| Some((key.strip_prefix(ACTION_JOURNAL)?.to_owned(), text)));
-    stored.data = section.collect();
+    let journal = operations::stored(seen.map("journal").cloned().unwrap_or_default());
+    let stored = operations::section(&journal, ACTION_JOURNAL);
     let Some(open) = operations::parse_journal(&stored, None).open else {
         return;
     };
@@ -211,20 +210,36 @@ fn action(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     }
 }
 
+/// Whether the newest revision was just created, or Helm or a Job has just written one of the release's ConfigMaps.
+fn is_helm_active(seen: &ReleaseSnapshot) -> bool {
+    let maps = seen.maps.iter();
+    let writes = maps.flat_map(|map| map.managed_fields());
+    writes
+        .filter_map(|write| Some(write.time.as_ref()?.0))
+        .chain(seen.helm.created)
+        .any(|time| seen.now.duration_since(time).as_secs() < HELM_PAUSE_SECONDS)
+}
+
 fn helm(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     let Some((number, status)) = seen.helm.revisions.last() else {
         return;
     };
     if status.starts_with("pending-") {
-        let command = seen.cli("unlock", "");
-        let remedy = Remedy::fix(
-            "It blocks upgrades. If no Helm command is running, mark it as failed.",
-            command,
-        );
-        found.add(
-            FindingKind::HelmPending,
+        let (severity, advice) = if is_helm_active(seen) {
+            (
+                Severity::Notice,
+                "Helm is probably still running. If it has been stopped, mark the revision as failed.",
+            )
+        } else {
+            (
+                Severity::Warning,
+                "It blocks upgrades. If no Helm command is running, mark it as failed.",
+            )
+        };
+        found.add_as(
+            (FindingKind::HelmPending, severity),
             format!("revision {number} is {status}, and no Job is running"),
-            remedy,
+            Remedy::fix(advice, seen.cli("unlock", "")),
         );
     } else if status == "failed" {
         // Check whether the post-upgrade Job succeeded. If so, only Helm timed out, and a rollback

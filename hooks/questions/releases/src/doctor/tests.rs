@@ -186,6 +186,50 @@ fn a_helm_upgrade_is_suggested_only_for_a_release_of_the_chart_itself() {
 }
 
 #[test]
+fn a_pending_revision_is_no_problem_while_helm_works() {
+    let mut seen = sentinel();
+    seen.helm.revisions.push((3, "pending-upgrade".to_owned()));
+    let (old, recent) = ("2030-01-09T23:50:00Z", "2030-01-09T23:59:55Z");
+    for (created, written, expected) in [
+        (recent, old, Severity::Notice),
+        (old, recent, Severity::Notice),
+        (old, old, Severity::Warning),
+    ] {
+        seen.helm.created = created.parse().ok();
+        seen.maps[0].metadata.managed_fields = typed(json!([{"time": written}]));
+        let found = judged(&seen, |_| ());
+        assert_eq!(ids(&found), ["helm-pending"]);
+        assert_eq!(found.findings[0].severity, expected);
+    }
+}
+
+#[test]
+fn only_missing_servers_are_to_be_restored() {
+    for (servers, expected) in [(1, "All servers respond"), (2, "Restore the missing")] {
+        let sets = [("server", "server", servers), ("sentinel", "sentinel", 3)];
+        let seen = healthy("redis-sentinel", json!({"version": "Redis 8.8"}), &sets);
+        let found = with_master(&seen, "role:slave");
+        let finding = found.findings.iter().find(|it| it.id == "no-master");
+        assert!(finding.unwrap().advice.starts_with(expected));
+    }
+}
+
+#[test]
+fn a_broken_link_is_a_finding_about_the_replica() {
+    let replica = Server {
+        address: "server-1".to_owned(),
+        part: midships_questions_redis::topology::ReplicationRole::Replica,
+        master: Some("server-0".to_owned()),
+        is_linked: Some(false),
+        ..Server::default()
+    };
+    let mut found = with_servers(&sentinel(), "", vec![replica]);
+    found.name_pods(&["server", "server-0", "server-1", "server-10"].map(str::to_owned));
+    assert_eq!(ids(&found), ["replication-broken"]);
+    assert_eq!(found.findings[0].pods, ["server-1"]);
+}
+
+#[test]
 fn a_failed_revision_is_kept_if_only_helm_timed_out() {
     let mut seen = sentinel();
     seen.helm.revisions = vec![(1, "deployed".to_owned()), (2, "failed".to_owned())];

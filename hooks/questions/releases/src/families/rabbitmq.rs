@@ -20,7 +20,8 @@ pub const TIMEOUT: Duration = Duration::from_secs(15);
 /// The maximum number of items in one listing, which bounds the console's memory use.
 pub(crate) const MAX_QUEUES: usize = 10_000;
 
-pub(crate) const FAMILY: Family = Family {
+/// The RabbitMQ family.
+pub const FAMILY: Family = Family {
     name: "RabbitMQ",
     charts: &[CHART],
     operation_charts: &[],
@@ -45,12 +46,6 @@ pub(crate) const FAMILY: Family = Family {
     has_standbys: false,
     topology: |access| Box::pin(topology(access)),
     listings: &[
-        QueryEndpoint {
-            path: "queues",
-            id: "listQueues",
-            summary: "List RabbitMQ queues and streams with their depth, consumers and replicas.",
-            query: |access| Box::pin(queues(access)),
-        },
         QueryEndpoint {
             path: "connections",
             id: "listConnections",
@@ -136,13 +131,17 @@ async fn topology(access: &ReleaseConnectionInfo) -> Result<QueryReport> {
     QueryReport::of(&Status::ask(&client, &scope).await)
 }
 
-async fn queues(access: &ReleaseConnectionInfo) -> Result<QueryReport> {
+/// Lists a limited number of queues, from a page of the management API on.
+///
+/// # Errors
+/// As [`connect`].
+pub async fn queues(access: &ReleaseConnectionInfo, page: u32) -> Result<QueryReport> {
     let (client, scope) = connect(access)?;
     let filter = Filter {
         limit: Some(MAX_QUEUES),
         ..Filter::default()
     };
-    QueryReport::of(&Queues::ask(&client, &scope, &filter).await)
+    QueryReport::of(&Queues::ask_from(&client, &scope, &filter, page).await)
 }
 
 async fn list(access: &ReleaseConnectionInfo, kind: ListedResource) -> Result<QueryReport> {

@@ -29,7 +29,8 @@ const TIMEOUTS: redis::Timeouts = redis::Timeouts {
     answer: Duration::from_secs(4),
 };
 
-pub(crate) const FAMILY: Family = Family {
+/// The Redis and Valkey family.
+pub const FAMILY: Family = Family {
     name: "Redis or Valkey",
     charts: &[CHART, redis_cluster::CHART, redis_sentinel::CHART],
     operation_charts: &[redis_restore::CHART],
@@ -180,7 +181,19 @@ fn password(desired: &DesiredRelease<Value>) -> Option<(String, &str)> {
 pub(crate) fn connect(
     access: &ReleaseConnectionInfo,
 ) -> Result<(RedisPodClient, of_redis::TargetServers)> {
+    connect_to(access, 0)
+}
+
+/// Like `connect`, but selects a database.
+///
+/// # Errors
+/// As [`connect_with`].
+pub fn connect_to(
+    access: &ReleaseConnectionInfo,
+    database: u16,
+) -> Result<(RedisPodClient, of_redis::TargetServers)> {
     let client = redis::Client {
+        database,
         most_bytes: Some(MOST_BYTES),
         timeouts: TIMEOUTS,
         ..redis::Client::default()

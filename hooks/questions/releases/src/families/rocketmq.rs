@@ -18,7 +18,8 @@ use crate::api::{ReleaseRef, Result, UserFacingError};
 use crate::family::{Family, QueryReport, WorkloadSizes};
 use crate::places::PodRoutes;
 
-pub(crate) const FAMILY: Family = Family {
+/// The RocketMQ family.
+pub const FAMILY: Family = Family {
     name: "RocketMQ",
     charts: &[CHART],
     operation_charts: &[rocketmq_topic_transfer::CHART],
