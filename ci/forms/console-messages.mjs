@@ -16,6 +16,19 @@ await browse(directory, async (/** @type {import("./console-session.mjs").Browse
     await page.getByRole("combobox", { name }).fill(value);
     await page.keyboard.press("Tab");
   };
+  /** With pages of two, the list continues until it has every dead letter, or says that it has passed over some. */
+  const checkPaging = async () => {
+    await page.route("**/dead-letters?*", (route) => route.continue({ url: route.request().url().replace("limit=200", "limit=2") }));
+    await button("Find").click();
+    await page.getByText("Only the oldest 2 are loaded.").waitFor();
+    while (await button("Load more").count() > 0) {
+      await button("Load more").click();
+      await page.getByRole("progressbar").waitFor({ state: "detached" });
+    }
+    const isWhole = await page.getByRole("row").count() === Number(waiting) + 1 || await page.getByText(`of ${waiting}`).count() > 0;
+    assert.ok(isWhole || await page.getByText("may be missing").count() > 0, "dead letters are missing without a notice");
+    await page.unroute("**/dead-letters?*");
+  };
   await openRelease(page, address, release, await nextLine());
   await tab("Messages");
   await page.getByRole("textbox", { name: "Message key" }).fill(key);
@@ -35,6 +48,7 @@ await browse(directory, async (/** @type {import("./console-session.mjs").Browse
   await button("Find").click();
   await page.getByText(`${group} · Waiting: ${waiting} ·`).waitFor();
   await page.getByRole("columnheader", { name: "Stored" }).waitFor();
+  await checkPaging();
   await button("Resend").click();
   await page.getByRole("dialog").getByText(`resends ${waiting} dead letters`).waitFor();
   await judge("resend-preview");

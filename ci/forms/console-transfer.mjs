@@ -66,6 +66,9 @@ await browse(directory, async ({ page, judge, tab, surely, faults }) => {
   await tab("Topics");
   await page.getByRole("table").waitFor();
   await judge("topics");
+  await page.getByRole("table").getByRole("button").first().click();
+  await page.getByRole("dialog").getByRole("cell", { name: "read-write" }).first().waitFor();
+  await page.keyboard.press("Escape");
   await tab("Consumer groups");
   await page.getByRole("table").waitFor();
   await judge("groups");

@@ -3,7 +3,9 @@
 //   node console-views.mjs rabbitmq|backups|monitoring ADDRESS RELEASE DIRECTORY
 //
 // The token is the first line of the input.
+import assert from "node:assert/strict";
 import { browse } from "./browsing.mjs";
+import { checkKeys } from "./console-keys.mjs";
 import { nextLine, openRelease } from "./console-session.mjs";
 
 /** @typedef {import("./console-session.mjs").Browser} Browser */
@@ -22,18 +24,37 @@ const groups = {
     await page.getByLabel("Search").fill("stream");
     await page.getByRole("cell", { name: "orders" }).waitFor({ state: "detached" });
     await page.getByRole("cell", { name: "events" }).waitFor();
+    // More queues than one response holds, made of those that exist.
+    await page.route("**/queues?*", async (route) => {
+      const answer = await (await route.fetch({ url: route.request().url().split("?")[0] })).json();
+      const isFirst = route.request().url().endsWith("cursor=1");
+      await route.fulfill({ json: isFirst ? { ...answer, queues: answer.queues.slice(0, 1), next: 21 } : { ...answer, queues: answer.queues.slice(1) } });
+    });
+    await tab("Overview");
+    await tab("Queues");
+    await page.getByText("The search covers only this part.").waitFor();
+    await page.getByRole("button", { name: "Next part" }).click();
+    await page.getByRole("cell", { name: "orders" }).waitFor();
     console.log("healthy");
     await nextLine();
     await tab("Servers");
-    await page.getByText(`${release}-server-2 is down`).waitFor();
+    await page.getByText(`${release}-server-2 is down`).first().waitFor();
+    await page.getByRole("list", { name: "Findings" }).getByText(`${release}-server-2`).first().waitFor();
     await page.getByText(`→ ${release}-server-2: disconnected`).nth(1).waitFor();
     await judge("member-down");
+    await tab("Overview");
+    await page.getByText("Not ready", { exact: true }).waitFor();
   },
 
   async backups({ page, judge, tab }) {
     await tab("Backups");
-    await page.getByRole("button", { name: "Back up now" }).click();
+    let starts = 0;
+    page.on("request", (request) => {
+      starts += Number(request.method() === "POST");
+    });
+    await page.getByRole("button", { name: "Back up now" }).dblclick();
     await page.getByText("Backup: Complete").waitFor();
+    assert.equal(starts, 1, "requests of a double click");
     await page.getByRole("button", { name: "List backups" }).click();
     await page.getByRole("row", { name: /manual/ }).getByRole("button").click();
     await page.getByText("Verification: Complete").waitFor();
@@ -51,6 +72,9 @@ const groups = {
     await page.getByText("Verification: Failed").waitFor();
     await page.getByText("Verification failed.").waitFor();
     await judge("damaged-backup");
+    console.log("write keys");
+    await nextLine();
+    await checkKeys({ page, judge, tab });
     await page.getByRole("link", { name: "All releases" }).click();
     await page.getByRole("row", { name: "redis Serving 1/1" }).waitFor();
     await page.getByRole("row", { name: "redis-restore Completed –" }).waitFor();

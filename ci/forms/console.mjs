@@ -25,9 +25,12 @@ async function reach(page, wanted) {
 
 await browse(directory, async ({ page, judge, tab }) => {
   await page.goto(address);
+  await page.getByLabel("Token").fill("令牌");
+  await page.keyboard.press("Enter");
+  await page.getByText("A token has only ASCII letters").waitFor();
   await page.getByLabel("Token").fill("wrong");
   await page.keyboard.press("Enter");
-  await page.getByRole("alert").waitFor();
+  await page.getByRole("alert").filter({ hasNotText: "ASCII" }).waitFor();
   await judge("sign-in");
   await signIn(page, token);
   await judge("releases");

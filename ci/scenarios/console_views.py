@@ -1,4 +1,4 @@
-"""The console's RabbitMQ, Backups and Monitoring tabs, against real servers."""
+"""The console's RabbitMQ, Keys, Servers, Backups and Monitoring tabs, against real servers."""
 
 from __future__ import annotations
 
@@ -17,8 +17,46 @@ from .object_store import ObjectStore, listed_backups
 from .prometheus import free_address, monitoring
 from .rabbitmq_release import RabbitMQ, declared
 from .redis_backup import directory, restorer
-from .redis_release import RedisRelease
+from .redis_release import SIGN_IN, RedisRelease
 from .trial import Trial, scenario
+
+
+# The keys that `console-keys.mjs` opens. Lua can write any byte.
+KEYS = r"""
+for n = 1, 3500 do redis.call("SET", "many:" .. n, "value " .. n) end
+for n = 1, 700 do
+  redis.call("HSET", "t:hash", "field " .. n, "value " .. n)
+  redis.call("RPUSH", "t:list", "same")
+  redis.call("SADD", "t:set", "member " .. n)
+  redis.call("ZADD", "t:sorted", n, "member " .. n)
+  redis.call("XADD", "t:stream", "1-" .. n, "field", n)
+end
+redis.call("MSET", "t:bin\0\255", "\254\1", "t:dir\\name", "a directory", "t:back\\slash", "<b>订单</b>")
+redis.call("MSET", "t:long" .. string.rep("g", 6000), "a long name", "t:text", string.rep("订", 9000))
+redis.call("SELECT", 3)
+return redis.call("SET", "t:third", "in database 3")
+"""
+
+
+def write_keys(release: RedisRelease, pod: str) -> None:
+    """Writes many keys, keys with odd names, and long values of each type."""
+    release.trial.equal(release.cli(pod, "EVAL", KEYS, 0).strip(), "OK", "the result of writing the keys")
+
+
+def switch_over(release: RedisRelease, host: str, pod: str, replica: str) -> None:
+    """In Chromium, makes a pod the master of a Sentinel release, and then sees a replica without a link."""
+    trial = release.trial
+
+    def unlink() -> None:
+        release.cli(replica, "CONFIG", "SET", "masterauth", "wrong")
+        release.cli(replica, "CLIENT", "KILL", "TYPE", "master")
+
+    account(trial, release.namespace, "editor", "edit")
+    with browsing(trial, "console-actions.mjs", f"http://{host}/", release.full_name, pod, screenshots("actions")) as (browser, tell):
+        tell(token(trial, release.namespace, "editor"))
+        follow_cues(trial, browser, tell, {"unlink a replica": unlink})
+    release.run(replica, f'{SIGN_IN}"$client" -s /run/redis/redis.sock CONFIG SET masterauth "$REDISCLI_AUTH"')
+    release.await_ready()
 
 
 def browse(release: ChartRelease, host: str, group: str, role: str, cues: dict[str, Callable[[], object]]) -> None:
@@ -86,7 +124,7 @@ def check_key_report(release: RedisRelease) -> None:
 
 @scenario("console-backups", needs_power=True)
 def backups(trial: Trial) -> None:
-    """In Chromium: create, list, verify and analyze a backup, detect damage, and see a restore's state. A reader starts nothing."""
+    """In Chromium: create, list, verify and analyze a backup, detect damage, browse keys, and see a restore's state. A reader starts nothing."""
     with trial.bed.namespace("accept-console-backups") as namespace:
         store = ObjectStore(trial, namespace)
         release = RedisRelease(trial, namespace, "Redis 8.6", values={"backup": {"enabled": True, "destination": store.location}})
@@ -110,7 +148,7 @@ def backups(trial: Trial) -> None:
             prefix = f"{directory(release)}/{backup['id']}"
             store.put(f"{prefix}/{json.loads(store.get(f'{prefix}/manifest.json'))['objects'][0]['file']}", b"damaged")
 
-        browse(release, console.host, "backups", "edit", {"verified": restore_and_damage})
+        browse(release, console.host, "backups", "edit", {"verified": restore_and_damage, "write keys": lambda: write_keys(release, pod)})
 
 
 @contextmanager

@@ -10,7 +10,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 from .bed import command_result, output, program
 from .chart_release import ChartRelease
-from .console import account, browsing, reached, screenshots, token
+from .console import reached
+from .console_views import switch_over
 from .judging import JUDGED_ELECTED, RABBITMQ_PLUGINS, UNREPLICATED, judged
 from .kubernetes import lives
 from .lanes import in_lanes
@@ -85,7 +86,7 @@ def masters(release: RedisRelease) -> list[str]:
 
 
 def sentinel(trial: Trial, namespace: str) -> None:
-    """Also starts a switchover in Chromium, and lets self-healing perform a `kubectl rollout restart`."""
+    """Also starts a switchover and sees a broken link in Chromium, and lets self-healing perform a `kubectl rollout restart`."""
     release = RedisRelease(trial, namespace, REDIS, chart_name=SENTINEL)
     release.install()
     with judged(release):
@@ -97,11 +98,7 @@ def sentinel(trial: Trial, namespace: str) -> None:
         rebuild(release, first)
 
         second = next(pod for pod in release.pod_names() if pod not in masters(release))
-        console = reached(trial, namespace)
-        account(trial, namespace, "editor", "edit")
-        address = f"http://{console.host}/"
-        with browsing(trial, "console-actions.mjs", address, release.full_name, second, screenshots("actions")) as (_, tell):
-            tell(token(trial, namespace, "editor"))
+        switch_over(release, reached(trial, namespace).host, second, first)
         trial.equal(masters(release), [second], "the master after the switchover from the console")
 
         release.succeed("upgrade", {"selfHealing": {"enabled": True, "schedule": "* * * * *", "restarts": True}})

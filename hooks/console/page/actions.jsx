@@ -4,6 +4,7 @@ import { Alert, Box, MenuItem, TextField, Typography } from "@mui/material";
 import { ask, order } from "./api.js";
 import { prefixOf } from "./clusters.js";
 import { Sure, Wrong } from "./parts.jsx";
+import { hasSwitchover } from "./pod-order.js";
 import { useStates, useWords } from "./words.js";
 
 /** The components that a Job restarts in a safe order. Other pods need no order, and are evicted. */
@@ -22,7 +23,7 @@ export function StartedJob({ release, name }) {
   const word = useWords();
   const state = useStates();
   const job = release.jobs?.find((one) => one.name === name);
-  return job && <Alert severity={colors[job.state]}>{job.name}: {state(job.state)}{job.state === "Failed" && `. ${word("actionFailed")}`}</Alert>;
+  return job && <Alert severity={colors[job.state]} sx={{ my: 1 }}>{job.name}: {state(job.state)}{job.state === "Failed" && `. ${word("actionFailed")}`}</Alert>;
 }
 
 /** @param {{ release: Release, cluster: string, place: string }} props */
@@ -36,7 +37,6 @@ export function Actions({ release, cluster, place }) {
   const pods = (release.pods ?? []).filter(({ component }) => component !== "hook");
   const { uid = "", component = "" } = pods.find((pod) => pod.name === name) ?? {};
   const evict = () => show(ask(`${prefixOf(cluster)}namespaces/${release.namespace}/pods/${name}?${new URLSearchParams({ uid })}`, { method: "DELETE" }));
-  const hasSwitchover = ["redis-sentinel", "redis-cluster"].includes(release.chart) || release.values.controllers?.enabled;
   return (
     <>
       <Typography variant="h6" component="h2" sx={{ mt: 3 }}>{word("memberActions")}</Typography>
@@ -46,7 +46,7 @@ export function Actions({ release, cluster, place }) {
         </TextField>
         <Sure variant="outlined" disabled={!uid} label={word("restartMember")} what={`${name}: ${word(ORDERED.has(component) ? "restartMemberHelp" : "restartPodHelp")}`}
           onSure={ORDERED.has(component) ? () => start("restart", name) : evict} />
-        {[...(hasSwitchover ? ["switchover"] : []), "rebuild"].map((action) => (
+        {[...(hasSwitchover(release) ? ["switchover"] : []), "rebuild"].map((action) => (
           <Sure key={action} variant="outlined" disabled={!MEMBERS.has(component)} label={word(`${action}Member`)} what={`${name}: ${word(`${action}MemberHelp`)}`}
             onSure={() => start(action, name)} />
         ))}

@@ -18,6 +18,20 @@ import { Language, useStates, useWords } from "./words.js";
 const REFRESH_MILLISECONDS = 3000;
 const SEVERITIES = /** @type {const} */ ({ Running: "info", Complete: "success", Failed: "error" });
 
+/**
+ * Polls the Jobs at a path, and starts one there. `isStarting` lasts until the new Job is in the response, so a double click starts only one.
+ * @param {string} path
+ */
+export function useJobs(path) {
+  const [request, setRequest] = useState(/** @type {{ isSent?: boolean, started?: string, refusal?: Error }} */ ({}));
+  const { answer, seen = "", problem } = useRenewed(path, REFRESH_MILLISECONDS, request.started);
+  const start = (/** @type {object} */ wanted) => {
+    setRequest({ isSent: true });
+    order(path, wanted).then(() => setRequest({ started: new Date().toISOString() }), (refusal) => setRequest({ refusal }));
+  };
+  return { answer, seen, problem, refusal: request.refusal, isStarting: request.isSent || (request.started ?? "") > seen, start };
+}
+
 /** @param {{ run: Run }} props */
 export function RunStatus({ run: { action, job, state, created, log, result } }) {
   const word = useWords();
@@ -76,9 +90,7 @@ function Windows({ windows, gaps }) {
 export function Backups({ place, family }) {
   const word = useWords();
   const language = useContext(Language);
-  const [started, setStarted] = useState();
-  const [refusal, setRefusal] = useState();
-  const { answer, seen, problem } = useRenewed(`${place}/backups`, REFRESH_MILLISECONDS, started);
+  const { answer, seen, problem, refusal, isStarting, start } = useJobs(`${place}/backups`);
   if (!answer) {
     return problem ? <Wrong problem={problem} /> : <LinearProgress aria-label={word("backups")} />;
   }
@@ -87,12 +99,7 @@ export function Backups({ place, family }) {
   if (actions.length === 0) {
     return <Alert severity="info">{word("backupsDisabled")}</Alert>;
   }
-  /** @type {(action: string, backup?: string) => void} */
-  const start = (action, backup) => {
-    setRefusal(undefined);
-    order(`${place}/backups`, { action, backup }).then(setStarted, setRefusal);
-  };
-  const isRunning = (/** @type {string} */ action) => runs.some((run) => run.action === action && run.state === "Running");
+  const isRunning = (/** @type {string} */ action) => isStarting || runs.some((run) => run.action === action && run.state === "Running");
   const list = runs.find((run) => run.action === "List" && run.result?.backups);
   const isListStale = list && runs.some((run) => run.action === "Create" && run.state === "Complete" && (lastSuccess ?? run.created) > list.created);
   return (
@@ -101,7 +108,7 @@ export function Backups({ place, family }) {
       {!family.backsUpData && <Alert severity="info" sx={{ my: 2 }}>{word(list?.result?.windows ? "messagesInWindows" : "metadataOnly")}</Alert>}
       <Box sx={{ display: "flex", flexWrap: "wrap", gap: 1, my: 2 }}>
         {actions.map((action) => (
-          <Button key={action} variant={action === "Create" ? "contained" : "outlined"} disabled={isRunning(action)} onClick={() => start(action)}>
+          <Button key={action} variant={action === "Create" ? "contained" : "outlined"} disabled={isRunning(action)} onClick={() => start({ action })}>
             {word(`start.${action}`)}
           </Button>
         ))}
@@ -111,7 +118,7 @@ export function Backups({ place, family }) {
       {runs.map((run) => <RunStatus key={run.action} run={run} />)}
       <Typography variant="h6" component="h2" sx={{ mt: 3 }}>{word("storedBackups")}</Typography>
       {(!list || isListStale) && <Typography color="text.secondary" sx={{ mb: 1 }}>{word(list ? "listStale" : "listHelp")}</Typography>}
-      {list?.result?.backups && <Stored backups={list.result.backups} isBusy={isRunning("Verify")} onVerify={(id) => start("Verify", id)} />}
+      {list?.result?.backups && <Stored backups={list.result.backups} isBusy={isRunning("Verify")} onVerify={(backup) => start({ action: "Verify", backup })} />}
       {list?.result?.windows && <Windows windows={list.result.windows} gaps={list.result.gaps ?? []} />}
     </>
   );

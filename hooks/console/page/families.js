@@ -1,12 +1,14 @@
 // The tabs that each product family adds to a release.
-import { Data } from "./data.jsx";
 import { KeyReport } from "./key-report.jsx";
+import { Keys } from "./keys.jsx";
 import { DeadLetters, Messages } from "./messages.jsx";
 import { Members, Queues } from "./rabbitmq.jsx";
+import { Servers } from "./servers.jsx";
+import { Groups, Topics } from "./topics.jsx";
 
 const FAMILIES = [
-  { name: "RocketMQ", charts: ["rocketmq"], views: { servers: Data, topics: Data, groups: Data, messages: Messages, deadLetters: DeadLetters }, backsUpData: false },
-  { name: "Redis", charts: ["redis", "redis-sentinel", "redis-cluster"], views: { servers: Data, keys: Data, keyReport: KeyReport }, backsUpData: true },
+  { name: "RocketMQ", charts: ["rocketmq"], views: { servers: Servers, topics: Topics, groups: Groups, messages: Messages, deadLetters: DeadLetters }, backsUpData: false },
+  { name: "Redis", charts: ["redis", "redis-sentinel", "redis-cluster"], views: { servers: Servers, keys: Keys, keyReport: KeyReport }, backsUpData: true },
   { name: "RabbitMQ", charts: ["rabbitmq"], views: { servers: Members, queues: Queues }, backsUpData: false },
 ];
 

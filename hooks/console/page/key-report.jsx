@@ -1,10 +1,8 @@
 // The largest keys of the newest Redis backup, and its memory by type and prefix.
 import { useContext, useState } from "react";
 import { Alert, Box, Button, LinearProgress, MenuItem, TextField, Typography } from "@mui/material";
-import { order } from "./api.js";
-import { RunStatus } from "./backups.jsx";
+import { RunStatus, useJobs } from "./backups.jsx";
 import { Rows, Wrong } from "./parts.jsx";
-import { useRenewed } from "./releases.jsx";
 import { bytes, formats } from "./units.js";
 import { Language, useWords } from "./words.js";
 
@@ -13,8 +11,6 @@ import { Language, useWords } from "./words.js";
  * @typedef {{ key: string, isKeyCut: boolean, type: string, memoryBytes: number, length: number | null, database: number, expires: boolean, file: string }} Large
  * @typedef {{ id: string, keys: number, memoryBytes: number, types: Group[], prefixes: Group[], largest: Large[] }} Report
  */
-
-const REFRESH_MILLISECONDS = 3000;
 
 /** @param {{ report: Report }} props */
 function Tables({ report }) {
@@ -41,12 +37,13 @@ function Tables({ report }) {
     ["largestKeys", report.largest, [
       [word("name"), ({ key, isKeyCut }) => name(isKeyCut ? `${key}…` : key)], type, memory,
       [word("keyLength"), ({ length }) => (length === null ? "–" : count(length))],
-      ["TTL", ({ expires }) => (expires ? "✓" : "")], ["DB", ({ database }) => database], [word("serverFile"), ({ file }) => file],
+      ["TTL", ({ expires }) => (expires ? "✓" : "")], [word("database"), ({ database }) => database], [word("serverFile"), ({ file }) => file],
     ]],
   ];
   return (
     <>
       <Typography>{word("run.Create")}: {report.id} · {word("keyCount")}: {count(report.keys)} · {word("estimatedMemory")}: {bytes(report.memoryBytes)}</Typography>
+      {report.largest.length < report.keys && <Typography color="text.secondary">{word("largestOnly")}</Typography>}
       {tables.map(([title, rows, columns]) => (
         <div key={title}>
           <Typography variant="h6" component="h2" sx={{ mt: 3 }}>{word(title)}</Typography>
@@ -61,19 +58,13 @@ function Tables({ report }) {
 export function KeyReport({ place }) {
   const word = useWords();
   const [depth, setDepth] = useState(1);
-  const [started, setStarted] = useState();
-  const [refusal, setRefusal] = useState();
-  const { answer, seen, problem } = useRenewed(`${place}/key-report`, REFRESH_MILLISECONDS, started);
+  const { answer, seen, problem, refusal, isStarting, start } = useJobs(`${place}/key-report`);
   if (!answer) {
     return problem ? <Wrong problem={problem} /> : <LinearProgress aria-label={word("keyReport")} />;
   }
   if (!answer.hasBackups) {
     return <Alert severity="info">{word("keyReportHelp")} {word("backupsDisabled")}</Alert>;
   }
-  const start = () => {
-    setRefusal(undefined);
-    order(`${place}/key-report`, { depth }).then(setStarted, setRefusal);
-  };
   return (
     <>
       <Typography color="text.secondary">{word("keyReportHelp")}</Typography>
@@ -81,7 +72,7 @@ export function KeyReport({ place }) {
         <TextField select size="small" label={word("prefixDepth")} value={depth} onChange={({ target }) => setDepth(Number(target.value))} sx={{ minWidth: 140 }}>
           {[1, 2, 3, 4].map((parts) => <MenuItem key={parts} value={parts}>{parts}</MenuItem>)}
         </TextField>
-        <Button variant="contained" disabled={answer.run?.state === "Running"} onClick={start}>{word("start.Keys")}</Button>
+        <Button variant="contained" disabled={isStarting || answer.run?.state === "Running"} onClick={() => start({ depth })}>{word("start.Keys")}</Button>
       </Box>
       <Wrong problem={problem} seen={seen} />
       <Wrong problem={refusal} />

@@ -1,15 +1,16 @@
 // The servers of a release as a drawing of who copies whom, and how much they do, as long as the view is open.
-import { useEffect, useState } from "react";
+import { useContext, useEffect, useState } from "react";
 import { Global } from "@emotion/react";
 import { Box, Paper, Typography, useTheme } from "@mui/material";
 import { LineChart } from "@mui/x-charts/LineChart";
 import { Handle, Position, ReactFlow } from "@xyflow/react";
 import looks from "@xyflow/react/dist/base.css";
+import { colorOf, findingOf, titleOf } from "./findings.jsx";
 import { PodName } from "./parts.jsx";
-import { useStates, useWords } from "./words.js";
+import { Language, useStates, useWords } from "./words.js";
 
 const WIDTH = 230;
-const HEIGHT = 130;
+const HEIGHT = 145;
 /** How many moments of the rates are kept. */
 const MOST_MOMENTS = 200;
 /** What the library lacks: a note that can be read on any ground. */
@@ -26,32 +27,36 @@ export function podAt(pods, server) {
   return pods?.find(({ name, address }) => name === host || name === `${host}-0` || address === host.replace(/^\[|\]?:\d+$/g, ""));
 }
 
-/** Places servers: who watches or lists others above, and below it each master with its replicas. */
-function placed(above, masters, replicasOf) {
-  const row = (servers, y) => servers.map((server, x) => ({ server, x, y }));
+/** Places servers: who watches or lists others above, below them the masters, and below each master its replicas side by side. */
+function placed(above, servers) {
+  const masters = servers.filter((server) => !servers.some(({ id }) => id === server.master));
+  // A replica of a replica has no master in the first row, and gets a column of its own.
+  const heads = servers.filter((server) => !masters.some(({ id }) => id === server.master));
   const top = above.length > 0 ? 1 : 0;
-  const columns = masters.flatMap((master, x) => [
-    { server: master, x, y: top },
-    ...replicasOf(master).map((server, index) => ({ server, x, y: top + 1 + index })),
-  ]);
-  return [...row(above, 0), ...columns];
+  let width = 0;
+  const columns = heads.flatMap((head) => {
+    const replicas = masters.includes(head) ? servers.filter(({ master }) => master === head.id) : [];
+    const [left, span] = [width, Math.max(replicas.length, 1)];
+    width += span;
+    return [{ server: head, x: left + (span - 1) / 2, y: top }, ...replicas.map((server, index) => ({ server, x: left + index, y: top + 1 }))];
+  });
+  return {
+    servers: [...above.map((server, index) => ({ server, x: index + (width - above.length) / 2, y: 0 })), ...columns],
+    edges: servers.filter((server) => !masters.includes(server)),
+  };
 }
 
-function ofRocketmq({ nameServers, brokers }) {
-  const above = nameServers.map(({ address, version }) => ({ id: address, title: short(address), text: version ?? "?", isWell: version !== null }));
+function ofRocketmq({ nameServers, brokers }, word, state) {
+  const above = nameServers.map(({ address, version }) => ({ id: address, title: short(address), text: `NameServer ${version ?? "?"}`, isWell: version !== null }));
   const shown = brokers.map((broker) => ({
     id: broker.address,
     title: short(broker.address),
-    text: `${broker.role ?? "?"} ${broker.permission ?? ""}\n${broker.inPerSecond ?? "?"} / ${broker.outPerSecond ?? "?"} /s`,
+    text: `${state(broker.role ?? "unknown")}${broker.permission ? `, ${state(broker.permission)}` : ""}\n${word("inAndOut", { in: broker.inPerSecond ?? "?", out: broker.outPerSecond ?? "?" })}`,
     isWell: broker.role !== null,
-    group: broker.broker,
-    isMaster: broker.id === 0,
+    master: broker.id !== 0 && brokers.find((other) => other.broker === broker.broker && other.id === 0)?.address,
     isLinked: broker.behindBytes !== null,
   }));
-  const masters = shown.filter((broker) => broker.isMaster);
-  const replicasOf = ({ group }) => shown.filter((broker) => broker.group === group && !broker.isMaster);
-  const edges = masters.flatMap((master) => replicasOf(master).map((replica) => ({ from: replica, to: master })));
-  return { servers: placed(above, masters, replicasOf), edges };
+  return placed(above, shown);
 }
 
 function ofRedis({ servers, sentinels }, word, state) {
@@ -64,21 +69,20 @@ function ofRedis({ servers, sentinels }, word, state) {
     master: server.master,
     isLinked: server.isLinked,
   }));
-  const masters = shown.filter((server) => !shown.some((other) => other.id === server.master));
-  const replicasOf = ({ id }) => shown.filter((server) => server.master === id);
-  const edges = masters.flatMap((master) => replicasOf(master).map((replica) => ({ from: replica, to: master })));
-  return { servers: placed(above, masters, replicasOf), edges };
+  return placed(above, shown);
 }
 
 function Server({ data }) {
   const word = useWords();
-  const { server, pod, isForeign } = data;
-  const known = server.isWell ? "success.main" : "error.main";
+  const language = useContext(Language);
+  const { server, pod, isForeign, finding } = data;
+  const known = `${colorOf(finding, server.isWell)}.main`;
   return (
     <Paper variant="outlined" sx={{ p: 1, width: WIDTH - 30, borderColor: isForeign ? "text.secondary" : known, borderWidth: 2 }}>
       <Handle type="target" position={Position.Bottom} isConnectable={false} style={unseen} />
       <Typography variant="subtitle2" sx={{ overflowWrap: "anywhere", lineHeight: 1.2 }}><PodName name={pod?.name ?? server.title} /></Typography>
       <Typography variant="caption" component="div" sx={{ whiteSpace: "pre-line" }}>{isForeign ? word("foreign") : server.text}{pod?.node && `\n${pod.node}`}</Typography>
+      {finding && <Typography variant="caption" component="div" color={known} sx={{ fontWeight: 600 }}>{titleOf(finding, language)}</Typography>}
       <Handle type="source" position={Position.Top} isConnectable={false} style={unseen} />
     </Paper>
   );
@@ -108,15 +112,15 @@ export function Drawing({ answer, pods }) {
   const word = useWords();
   const state = useStates();
   const theme = useTheme();
-  const { servers, edges } = answer.brokers ? ofRocketmq(answer) : ofRedis(answer, word, state);
+  const { servers, edges } = (answer.brokers ? ofRocketmq : ofRedis)(answer, word, state);
   const shown = servers.map(({ server, x, y }) => {
     const pod = podAt(pods, server.id);
     // Releases that share their name servers see each other there, and ask their own servers only.
     const isForeign = Boolean(pods) && !pod && !server.isWell;
-    return { id: server.id, type: "server", position: { x: x * WIDTH, y: y * HEIGHT }, data: { server, pod, isForeign } };
+    return { id: server.id, type: "server", position: { x: x * WIDTH, y: y * HEIGHT }, data: { server, pod, isForeign, finding: findingOf(answer, pod?.name) } };
   });
-  const lines = edges.map(({ from, to }) => ({
-    id: `${from.id} ${to.id}`, source: from.id, target: to.id, animated: !from.isLinked, focusable: false,
+  const lines = edges.map((from) => ({
+    id: from.id, source: from.id, target: from.master, animated: !from.isLinked, focusable: false,
     style: { stroke: from.isLinked ? theme.palette.success.main : theme.palette.error.main },
   }));
   const rows = 1 + Math.max(0, ...servers.map(({ y }) => y));
@@ -137,6 +141,7 @@ function rates(answer) {
 /** What servers did since the view was opened. */
 export function Rates({ answer }) {
   const word = useWords();
+  const language = useContext(Language);
   const [moments, setMoments] = useState([]);
   useEffect(() => {
     setMoments((before) => [...before, { at: new Date(), ...rates(answer) }].slice(-MOST_MOMENTS));
@@ -146,7 +151,7 @@ export function Rates({ answer }) {
     <Box role="figure" aria-label={word("rates")} sx={{ my: 2 }}>
       <Typography variant="h6" component="h2">{word("rates")}</Typography>
       <LineChart height={220} dataset={moments} skipAnimation series={names.map((name) => ({ dataKey: name, label: word(name), showMark: false, curve: "linear" }))}
-        xAxis={[{ dataKey: "at", scaleType: "time", tickNumber: 5, valueFormatter: (at) => at.toLocaleTimeString() }]}
+        xAxis={[{ dataKey: "at", scaleType: "time", tickNumber: 5, valueFormatter: (at) => at.toLocaleTimeString(language) }]}
         yAxis={[{ width: 60, domainLimit: (_, most) => ({ min: 0, max: Math.max(most, 10) }) }]} />
     </Box>
   );

@@ -1,9 +1,10 @@
 // Logs of the containers of a release.
 import { useEffect, useRef, useState } from "react";
-import { Box, Button, Checkbox, FormControlLabel, MenuItem, Paper, TextField } from "@mui/material";
+import { Alert, Box, Button, Checkbox, FormControlLabel, MenuItem, Paper, TextField } from "@mui/material";
 import { ask, download, read, save, watch } from "./api.js";
 import { prefixOf } from "./clusters.js";
 import { Wrong } from "./parts.jsx";
+import { useOrderedPods } from "./pod-order.js";
 import { useWords } from "./words.js";
 
 /** How many letters are kept: a log that is followed for days must not fill the browser. */
@@ -13,8 +14,9 @@ const PREVIOUS = "previous";
 /** Prefixes of the ID of a saved log, and of the name of a log file in the pod. */
 const SAVED = "saved:";
 const FILE = "file:";
-/** How many lines of a log file are shown. A download has all of them. */
-const FILE_LINES = 10_000;
+/** How many lines are read from the end of a log, and for a download. */
+const LINES = 10_000;
+const ALL_LINES = 1_000_000;
 
 /** The list in a field of a response, and the problem if there is none. It is read again when `version` changes. */
 function useList(path, field, version) {
@@ -32,16 +34,17 @@ function useList(path, field, version) {
 
 export function Logs({ release, cluster, place }) {
   const word = useWords();
-  // Servers first: pods of operations come and go.
-  const pods = [...(release.pods ?? [])].sort((one, other) => (one.component === "hook") - (other.component === "hook"));
+  const { pods, isSettled } = useOrderedPods(release, place);
   // Running containers start with the main one.
   const there = pods.flatMap((pod) => [...new Set([...pod.runningContainers, ...pod.containers])].map((name) => `${pod.name}/${name}`));
   // The lists are read each time the menu opens. Listing files runs a command in the pod, so it waits for that.
   const [menu, setMenu] = useState({ opened: 0 });
-  const [allSaved] = useList(`${place}/saved-logs`, "logs", menu.opened);
+  const [allSaved, savedProblem] = useList(`${place}/saved-logs`, "logs", menu.opened);
   const savedOf = (name) => allSaved.filter((log) => `${log.pod}/${log.container}` === name).reverse();
-  const [wanted, setWanted] = useState(there[0] ?? "");
+  const [wanted, setWanted] = useState("");
   const chosen = wanted || there[0] || "";
+  // Stay with the first pod while it is replaced.
+  useEffect(() => setWanted((name) => (isSettled && !name ? chosen : name)), [isSettled, chosen]);
   // One whose pod is being replaced comes back, and a deleted pod may have saved logs.
   const containers = [...new Set([...there, chosen, ...allSaved.map((log) => `${log.pod}/${log.container}`)])].filter(Boolean);
   const [isFollowed, setIsFollowed] = useState(true);
@@ -60,15 +63,19 @@ export function Logs({ release, cluster, place }) {
   const saved = part.startsWith(SAVED) && `${place}/saved-logs/${part.slice(SAVED.length)}`;
   const hint = ((file || saved) && word("maskedLog"))
     || (filesProblem && (filesProblem.status === 403 ? word("filesRefused") : filesProblem.message))
-    || (rotatedProblem?.status === 403 && word("rotatedRefused"));
+    || (rotatedProblem?.status === 403 && word("rotatedRefused"))
+    || savedProblem?.message;
+  const source = saved || file || (part && part !== PREVIOUS && `${older}/${part}`)
+    || `${ofPod}/log?${new URLSearchParams({ container, previous: part === PREVIOUS })}`;
+  const isTail = !saved && !source.startsWith(older);
+  const isCut = text.length >= MOST || (isTail && text.split("\n", LINES + 1).length > LINES);
   useEffect(() => {
     if (!chosen) {
       return undefined;
     }
     const ending = new AbortController();
     const goesOn = isFollowed && !part;
-    const query = new URLSearchParams({ container, previous: part === PREVIOUS, follow: goesOn });
-    const log = saved || (file && `${file}&lines=${FILE_LINES}`) || (part && part !== PREVIOUS ? `${older}/${part}` : `${ofPod}/log?${query}`);
+    const log = isTail ? `${source}&lines=${LINES}${goesOn ? "&follow=true" : ""}` : source;
     const take = (more) => setText((before) => (before + more).slice(-MOST));
     setText("");
     setProblem(undefined);
@@ -91,10 +98,15 @@ export function Logs({ release, cluster, place }) {
     const [newest] = there.includes(name) ? [] : savedOf(name);
     setPart(newest ? SAVED + newest.id : "");
   };
-  const keep = () => (file
-    ? download(file, `${pod}-${fileName.split("/").pop().replace(/\.gz$/, "")}`).catch(setProblem)
-    : save(new Blob([text], { type: "text/plain" }), `${chosen.replace("/", "-")}.log`));
-  const openMenu = () => setMenu({ of: chosen, opened: menu.opened + 1 });
+  const keep = () => {
+    const name = file ? `${pod}-${fileName.split("/").pop().replace(/\.gz$/, "")}` : `${chosen.replace("/", "-")}.log`;
+    const whole = isTail && !file ? `${source}&lines=${ALL_LINES}` : source;
+    return file || isCut ? download(whole, name).catch(setProblem) : save(new Blob([text], { type: "text/plain" }), name);
+  };
+  const openMenu = () => {
+    setWanted(chosen);
+    setMenu({ of: chosen, opened: menu.opened + 1 });
+  };
   const keepAll = () => download(`${place}/logs`, `${release.fullName}.tar.gz`).catch(setProblem);
   return (
     <>
@@ -120,6 +132,7 @@ export function Logs({ release, cluster, place }) {
         <Button onClick={keepAll}>{word("downloadAll")}</Button>
       </Box>
       <Wrong problem={problem} />
+      {isCut && <Alert severity="info" sx={{ mb: 1 }}>{word("logCut")}</Alert>}
       <Paper ref={end} variant="outlined" component="pre" id="log" tabIndex={0} aria-label={word("logs")}
         sx={{ p: 1.5, m: 0, height: "60vh", overflow: "auto", fontSize: 12, whiteSpace: "pre-wrap", overflowWrap: "anywhere" }}>{shown}</Paper>
     </>

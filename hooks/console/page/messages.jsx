@@ -1,12 +1,13 @@
 // RocketMQ message search, and the dead letters of a group with their resend.
 import { useContext, useState } from "react";
 import {
-  Alert, Autocomplete, Box, Button, Checkbox, Dialog, DialogActions, DialogContent, DialogContentText, DialogTitle, FormControlLabel, LinearProgress,
+  Alert, Autocomplete, Box, Button, Checkbox, Dialog, DialogActions, DialogContent, DialogContentText, DialogTitle, FormControlLabel,
   MenuItem, TextField, Typography,
 } from "@mui/material";
 import { StartedJob } from "./actions.jsx";
 import { ask, order } from "./api.js";
-import { Problems } from "./data.jsx";
+import { withNext } from "./message-pages.js";
+import { More, distinct, usePages } from "./pages.jsx";
 import { Rows, Wrong, when } from "./parts.jsx";
 import { useRenewed } from "./releases.jsx";
 import { Language, useWords } from "./words.js";
@@ -26,7 +27,7 @@ function NameField({ place, name, required }) {
   const { answer } = useRenewed(`${place}/${name}s`, 0, undefined);
   const names = new Set((answer?.[`${name}s`] ?? []).map((/** @type {Record<string, string>} */ row) => row[name]));
   return (
-    <Autocomplete freeSolo size="small" options={[...names]} sx={{ minWidth: 260 }}
+    <Autocomplete freeSolo disableClearable size="small" options={[...names]} sx={{ minWidth: 260 }}
       renderInput={(input) => <TextField {...input} name={name} label={word(name)} required={required} />} />
   );
 }
@@ -49,13 +50,21 @@ function Submit() {
   );
 }
 
-/** @param {{ answer?: { messages: Message[], problems: object[] }, problem?: Error }} props */
-function MessageTable({ answer, problem }) {
+/**
+ * The pages of a list of messages. The broker's index of keys and IDs returns its newest matches, so such a search has no next page.
+ * @type {(path: string, query: URLSearchParams) => import("./pages.jsx").Paged}
+ */
+function useMessages(path, query) {
+  return usePages(async (since) => {
+    const page = await ask(`${path}?${new URLSearchParams({ ...Object.fromEntries(query), limit: "200", ...(since && { since }) })}`, {});
+    return query.has("key") || query.has("id") ? page : withNext(page);
+  });
+}
+
+/** @param {{ paged: import("./pages.jsx").Paged }} props */
+function MessageTable({ paged }) {
   const word = useWords();
   const language = useContext(Language);
-  if (problem || !answer) {
-    return problem ? <Wrong problem={problem} /> : <LinearProgress aria-label={word("messages")} />;
-  }
   const place = (/** @type {Message} */ { broker, queue, offset }) => `${broker}/${queue}/${offset}`;
   /** @type {[keyof Message, (message: Message) => import("react").ReactNode][]} */
   const columns = [
@@ -73,21 +82,22 @@ function MessageTable({ answer, problem }) {
       </Box>
     )],
   ];
-  const shown = columns.filter(([name]) => answer.messages.some((message) => name in message));
+  const keyOf = (/** @type {Message} */ message) => `${message.topic}/${place(message)}`;
+  const messages = distinct(paged.pages.flatMap((page) => page.messages), keyOf);
+  const shown = columns.filter(([name]) => messages.some((message) => name in message));
   return (
     <>
-      <Problems problems={answer.problems} />
-      <Rows label={word("messages")} rows={answer.messages} keyOf={(/** @type {Message} */ message) => `${message.topic}/${place(message)}`}
-        columns={shown.map(([name, show]) => [word(`message.${name}`), show])} />
+      <More paged={paged}>{word("oldestMessages", { count: messages.length })}</More>
+      {paged.pages.at(-1)?.isCutOff && !paged.next && <Alert severity="info" sx={{ mb: 1 }}>{word("moreMessages")}</Alert>}
+      {paged.pages.map(({ skipped }) => skipped && <Alert key={skipped} severity="warning" sx={{ mb: 1 }}>{word("skippedMessages", { time: skipped })}</Alert>)}
+      {paged.pages.length > 0 && <Rows label={word("messages")} rows={messages} keyOf={keyOf} columns={shown.map(([name, show]) => [word(`message.${name}`), show])} />}
     </>
   );
 }
 
-/** @param {{ path: string }} props */
-function Matches({ path }) {
-  const word = useWords();
-  const { answer, problem } = useRenewed(path, 0, undefined);
-  return <><MessageTable answer={answer} problem={problem} />{answer?.isCutOff && <Alert severity="info" sx={{ my: 2 }}>{word("moreMessages")}</Alert>}</>;
+/** @param {{ place: string, query: URLSearchParams }} props */
+function Matches({ place, query }) {
+  return <MessageTable paged={useMessages(`${place}/messages`, query)} />;
 }
 
 /** @param {{ place: string }} props */
@@ -109,7 +119,7 @@ export function Messages({ place }) {
         ))}
         <Submit />
       </Box>
-      {search && <Matches key={search.time} path={`${place}/messages?${search.query}`} />}
+      {search && <Matches key={search.time} place={place} query={search.query} />}
     </>
   );
 }
@@ -121,7 +131,7 @@ function ResendDialog({ preview: { count, details }, onCancel, onConfirm }) {
     <Dialog open onClose={onCancel} aria-labelledby="resend">
       <DialogTitle id="resend">{word("resend")}: {details.group}</DialogTitle>
       <DialogContent>
-        <DialogContentText sx={{ mb: 2 }}>{word("resendHelp").replace("{count}", String(count))}</DialogContentText>
+        <DialogContentText sx={{ mb: 2 }}>{word("resendHelp", { count })}</DialogContentText>
         <Rows label={word("deadLetters")} rows={details.queues} keyOf={(/** @type {Span} */ { broker, queue }) => `${broker}/${queue}`}
           columns={[
             ["Broker", (/** @type {Span} */ { broker }) => broker],
@@ -137,31 +147,41 @@ function ResendDialog({ preview: { count, details }, onCancel, onConfirm }) {
   );
 }
 
-/** @param {{ release: import("./actions.jsx").Release, place: string, query: URLSearchParams }} props */
-function GroupLetters({ release, place, query }) {
+/** @param {{ place: string, query: URLSearchParams, isBusy: boolean, onResend: (group: string) => void }} props */
+function Letters({ place, query, isBusy, onResend }) {
   const word = useWords();
-  const [step, setStep] = useState(/** @type {{ isBusy?: boolean, preview?: Preview, job?: string, warning?: string, problem?: Error }} */ ({}));
-  const state = release.jobs?.find(({ name }) => name === step.job)?.state;
-  const { answer, problem } = useRenewed(`${place}/dead-letters?${query}`, 0, state);
-  const advance = (/** @type {Promise<object>} */ request) => {
-    setStep({ isBusy: true });
-    request.then(setStep, (error) => setStep({ problem: error }));
-  };
-  const preview = () => advance(ask(`${place}/resend?${new URLSearchParams({ group: answer.group })}`, {}).then((found) => ({ preview: found })));
+  const paged = useMessages(`${place}/dead-letters`, query);
+  const answer = paged.pages.at(-1);
   return (
     <>
       {answer && (
         <Box sx={FORM}>
           <Typography>{answer.group} · {word("lettersWaiting")}: {answer.waiting} · {word("consumption.resent")}: {answer.resent}</Typography>
-          <Button variant="outlined" disabled={answer.waiting === 0 || step.isBusy || state === "Running"} onClick={preview}>{word("resend")}</Button>
+          <Button variant="outlined" disabled={answer.waiting === 0 || isBusy} onClick={() => onResend(answer.group)}>{word("resend")}</Button>
         </Box>
       )}
+      <MessageTable paged={paged} />
+    </>
+  );
+}
+
+/** @param {{ release: import("./actions.jsx").Release, place: string, query: URLSearchParams }} props */
+function GroupLetters({ release, place, query }) {
+  const word = useWords();
+  const [step, setStep] = useState(/** @type {{ isBusy?: boolean, preview?: Preview, job?: string, warning?: string, problem?: Error }} */ ({}));
+  const state = release.jobs?.find(({ name }) => name === step.job)?.state;
+  const advance = (/** @type {Promise<object>} */ request) => {
+    setStep({ isBusy: true });
+    request.then(setStep, (error) => setStep({ problem: error }));
+  };
+  const preview = (/** @type {string} */ group) => advance(ask(`${place}/resend?${new URLSearchParams({ group })}`, {}).then((found) => ({ preview: found })));
+  return (
+    <>
       {step.preview && <ResendDialog preview={step.preview} onCancel={() => setStep({})} onConfirm={() => advance(order(`${place}/resend`, step.preview?.details))} />}
       <Wrong problem={step.problem} />
       {step.warning && <Alert severity="warning" sx={{ my: 2 }}>{word("noEvent")} {step.warning}</Alert>}
       <StartedJob release={release} name={step.job} />
-      <MessageTable answer={answer} problem={problem} />
-      {answer?.messages.length > 0 && answer.waiting > answer.messages.length && <Alert severity="info" sx={{ my: 2 }}>{word("oldestLetters")}</Alert>}
+      <Letters key={state} place={place} query={query} isBusy={step.isBusy || state === "Running"} onResend={preview} />
     </>
   );
 }

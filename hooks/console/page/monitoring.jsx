@@ -5,7 +5,7 @@ import { LineChart } from "@mui/x-charts/LineChart";
 import { Wrong, when } from "./parts.jsx";
 import { useRenewed } from "./releases.jsx";
 import { formats } from "./units.js";
-import { Language, useWords } from "./words.js";
+import { Language, useStates, useWords } from "./words.js";
 
 /**
  * @typedef {{ name: string, severity: string, activeAt?: string, summary?: string, description?: string, runbookUrl?: string,
@@ -20,11 +20,12 @@ const SEVERITIES = { critical: "error", warning: "warning" };
 
 /** @param {{ alert: Firing }} props */
 function FiringAlert({ alert }) {
+  const state = useStates();
   const word = useWords();
   const language = useContext(Language);
   return (
     <Alert severity={SEVERITIES[alert.severity] ?? "info"} sx={{ my: 1, overflowWrap: "anywhere" }}>
-      <AlertTitle>{[alert.name, alert.severity, alert.labels.pod].filter(Boolean).join(" · ")}</AlertTitle>
+      <AlertTitle>{[alert.name, state(alert.severity), alert.labels.pod].filter(Boolean).join(" · ")}</AlertTitle>
       <div>{alert.description ?? alert.summary}</div>
       {word("activeSince")} {when(alert.activeAt, language)}
       {alert.runbookUrl && <> · <Link href={alert.runbookUrl} target="_blank" rel="noreferrer" color="inherit">{word("runbook")}</Link></>}

@@ -1,6 +1,7 @@
 // Parts that several views have: tables, states, what went wrong.
 import { createContext, useContext, useState } from "react";
-import { Alert, Button, Chip, Dialog, DialogActions, DialogContent, DialogContentText, DialogTitle, Paper, Table, TableBody, TableCell, TableContainer, TableHead, TableRow, Typography } from "@mui/material";
+import { Alert, AlertTitle, Box, Button, Chip, Dialog, DialogActions, DialogContent, DialogContentText, DialogTitle, Paper, Table, TableBody, TableCell, TableContainer, TableHead, TablePagination, TableRow, Typography } from "@mui/material";
+import { statuses } from "./chinese-words.js";
 import { Language, useWords } from "./words.js";
 
 const colours = { Serving: "success", Operating: "primary", Degraded: "warning", Failed: "error", Unknown: "default", Completed: "success" };
@@ -16,9 +17,11 @@ export function PodName({ name }) {
   return <>{start}<span style={{ whiteSpace: "nowrap" }}>{end}</span></>;
 }
 
-/** A table: columns are pairs of a title and what to show of a row. */
-export function Rows({ columns, rows, keyOf, onChoose = undefined, label }) {
+/** A table in pages: columns are pairs of a title and what to show of a row. `chosen` is the key of a row to highlight. */
+export function Rows({ columns, rows, keyOf, onChoose = undefined, chosen = undefined, label, pageSize = 50 }) {
   const word = useWords();
+  const [wantedPage, setPage] = useState(0);
+  const page = Math.min(wantedPage, Math.ceil(rows.length / pageSize) - 1);
   if (rows.length === 0) {
     return <Typography color="text.secondary" sx={{ py: 2 }}>{word("none")}</Typography>;
   }
@@ -29,13 +32,17 @@ export function Rows({ columns, rows, keyOf, onChoose = undefined, label }) {
           <TableRow>{columns.map(([title]) => <TableCell key={title}>{title}</TableCell>)}</TableRow>
         </TableHead>
         <TableBody>
-          {rows.map((row) => (
-            <TableRow key={keyOf(row)} hover={Boolean(onChoose)} onClick={onChoose && (() => onChoose(row))} sx={onChoose ? { cursor: "pointer" } : {}}>
+          {rows.slice(page * pageSize, (page + 1) * pageSize).map((row) => (
+            <TableRow key={keyOf(row)} selected={keyOf(row) === chosen} hover={Boolean(onChoose)} onClick={onChoose && (() => onChoose(row))} sx={onChoose ? { cursor: "pointer" } : {}}>
               {columns.map(([title, show]) => <TableCell key={title}>{show(row)}</TableCell>)}
             </TableRow>
           ))}
         </TableBody>
       </Table>
+      {rows.length > pageSize && (
+        <TablePagination component="div" count={rows.length} page={page} rowsPerPage={pageSize} rowsPerPageOptions={[pageSize]} showFirstButton showLastButton
+          labelDisplayedRows={(range) => word("rowRange", range)} getItemAriaLabel={(type) => word(`page.${type}`)} onPageChange={(_, next) => setPage(next)} />
+      )}
     </TableContainer>
   );
 }
@@ -54,6 +61,18 @@ export function Missing({ unknown }) {
   );
 }
 
+/** The failed requests and the faults that a query reports. */
+export function Problems({ problems = [] }) {
+  const word = useWords();
+  const lines = new Set(problems.map(({ object, why }) => `${object} ${why}`));
+  return lines.size > 0 && (
+    <Alert severity="warning" sx={{ my: 2, overflowWrap: "anywhere" }}>
+      {word("problems")}:
+      <Box tabIndex={0} sx={{ maxHeight: 200, overflow: "auto" }}>{[...lines].map((line) => <div key={line}>{line}</div>)}</Box>
+    </Alert>
+  );
+}
+
 /**
  * The error message at the top of the page, which its panels do not repeat. A failed connection has an empty message.
  * @type {import("react").Context<string | undefined>}
@@ -61,13 +80,14 @@ export function Missing({ unknown }) {
 export const PageError = createContext(undefined);
 
 /** What went wrong, and how old that is which is still shown. */
-export function Wrong({ problem, seen = "" }) {
+export function Wrong({ problem, seen = "", action = undefined }) {
   const word = useWords();
   const language = useContext(Language);
   const shown = useContext(PageError);
   // A failed action is always shown beside its button, or the user would take it for done.
-  return problem && (shown === undefined || problem.isAction || problem.message !== shown) ? (
-    <Alert severity="error" sx={{ my: 2 }}>
+  return problem && (shown === undefined || problem.isAction || action || problem.message !== shown) ? (
+    <Alert severity="error" action={action} sx={{ my: 2 }}>
+      {language !== "en" && problem.status > 0 && <AlertTitle>{statuses[problem.status] ?? statuses.other}</AlertTitle>}
       {problem.message || word("unreached")}
       {seen && <div>{word("lastKnown")} {when(seen, language)}</div>}
     </Alert>
@@ -94,7 +114,7 @@ export function Sure({ label, what, onSure, children = label, ...looks }) {
         <DialogContent><DialogContentText>{what}</DialogContentText></DialogContent>
         <DialogActions>
           <Button onClick={() => setIsAsked(false)}>{word("no")}</Button>
-          <Button onClick={act} variant="contained" autoFocus>{word("yes")}</Button>
+          <Button onClick={act} disabled={!isAsked} variant="contained" autoFocus>{word("yes")}</Button>
         </DialogActions>
       </Dialog>
     </>

@@ -1,9 +1,9 @@
 // The RabbitMQ tabs: cluster membership and queues.
 import { useState } from "react";
-import { Box, Chip, LinearProgress, Paper, TablePagination, TextField, Typography } from "@mui/material";
-import { Problems } from "./data.jsx";
-import { Rows, Wrong } from "./parts.jsx";
-import { useRenewed } from "./releases.jsx";
+import { Alert, Box, Button, LinearProgress, Paper, TextField, Typography } from "@mui/material";
+import { Condition, ServerFindings, colorOf, findingOf } from "./findings.jsx";
+import { Problems, Rows, Wrong } from "./parts.jsx";
+import { matches, useRenewed } from "./releases.jsx";
 import { bytes } from "./units.js";
 import { useStates, useWords } from "./words.js";
 
@@ -14,7 +14,6 @@ import { useStates, useWords } from "./words.js";
  *   messagesUnacknowledged: number | null, consumers: number | null, leader: string, members: string[], online: string[] }} Queue
  */
 
-const PAGE_SIZE = 50;
 /** The pod in a node name such as `rabbit@POD.SERVICE`. */
 const podOf = (/** @type {string} */ node) => node.replace(/^.*@/, "").split(".")[0];
 const size = (/** @type {number | null} */ value) => (value === null ? "?" : bytes(value));
@@ -31,19 +30,20 @@ function link(from, to) {
   return from.runningMembers.includes(to) && !from.partitions.includes(to) ? "connected" : "disconnected";
 }
 
-/** @param {{ member: Member, peers: Member[], host?: string }} props */
-function MemberCard({ member, peers, host }) {
+/** @param {{ member: Member, peers: Member[], host?: string, finding?: import("./findings.jsx").Finding }} props */
+function MemberCard({ member, peers, host, finding }) {
   const word = useWords();
   const state = useStates();
-  const color = member.state === "running" && member.alarms.length === 0 ? "success" : "error";
+  const color = colorOf(finding, member.state === "running");
   return (
     <Paper variant="outlined" sx={{ p: 2, borderWidth: 2, borderColor: `${color}.main`, overflowWrap: "anywhere" }}>
       <Typography variant="subtitle2" component="h3" title={member.name} gutterBottom>
-        {podOf(member.name)} <Chip component="span" size="small" color={color} label={state(member.state)} />
+        {podOf(member.name)} <Condition finding={finding} state={member.state} />
       </Typography>
       <Typography variant="body2">RabbitMQ {member.version ?? "?"}{host && ` · ${host}`}</Typography>
       <Typography variant="body2">{word("memory")}: {size(member.usedMemoryBytes)} / {size(member.memoryLimitBytes)}</Typography>
       <Typography variant="body2" gutterBottom>{word("freeDisk")}: {size(member.freeDiskBytes)}</Typography>
+      {member.alarms.map((alarm) => <Typography key={alarm} variant="body2" color="error">{word(`alarm.${alarm}`)}</Typography>)}
       {peers.map(({ name }) => (
         <Typography key={name} variant="body2" color={link(member, name) === "connected" ? "success" : "error"}>
           → {podOf(name)}: {state(link(member, name))}
@@ -63,11 +63,11 @@ export function Members({ release, place }) {
     <>
       <Wrong problem={problem} seen={seen} />
       {!answer && !problem && <LinearProgress aria-label={word("servers")} />}
-      <Problems problems={answer?.problems} />
+      {answer && <ServerFindings answer={answer} />}
       <Box role="figure" aria-label={word("membership")} sx={{ display: "grid", gridTemplateColumns: "repeat(auto-fill, minmax(320px, 1fr))", gap: 2 }}>
         {members.map((member) => (
           <MemberCard key={member.name} member={member} peers={members.filter((peer) => peer !== member)}
-            host={release.pods?.find((pod) => pod.name === podOf(member.name))?.node} />
+            finding={findingOf(answer, podOf(member.name))} host={release.pods?.find((pod) => pod.name === podOf(member.name))?.node} />
         ))}
       </Box>
     </>
@@ -78,18 +78,17 @@ export function Members({ release, place }) {
 export function Queues({ place }) {
   const word = useWords();
   const state = useStates();
-  const { answer, seen, problem } = useRenewed(`${place}/queues`, 15_000);
+  const [cursor, setCursor] = useState(1);
+  const { answer, seen, problem } = useRenewed(`${place}/queues?cursor=${cursor}`, 15_000);
   const [search, setSearch] = useState("");
-  const [wantedPage, setPage] = useState(0);
   const queues = /** @type {Queue[]} */ (answer?.queues ?? [])
-    .filter((queue) => `${queue.vhost} ${queue.name} ${queue.type} ${queue.state}`.toLowerCase().includes(search.toLowerCase()))
+    .filter((queue) => matches(search, [queue.vhost, queue.name, queue.type, state(queue.type), queue.state, state(queue.state)]))
     .sort((one, other) => (other.messages ?? 0) - (one.messages ?? 0));
-  const page = Math.min(wantedPage, Math.max(Math.ceil(queues.length / PAGE_SIZE) - 1, 0));
   /** @type {[string, (queue: Queue) => import("react").ReactNode][]} */
   const columns = [
     [word("vhost"), (queue) => queue.vhost],
     [word("name"), (queue) => queue.name],
-    [word("queueType"), (queue) => queue.type],
+    [word("queueType"), (queue) => state(queue.type)],
     [word("state"), (queue) => state(queue.state)],
     [word("messagesReady"), (queue) => queue.messagesReady ?? "–"],
     [word("unacknowledged"), (queue) => queue.messagesUnacknowledged ?? "–"],
@@ -102,15 +101,15 @@ export function Queues({ place }) {
       <TextField type="search" label={word("search")} value={search} onChange={(event) => setSearch(event.target.value)} sx={{ mb: 2 }} />
       <Wrong problem={problem} seen={seen} />
       {!answer && !problem && <LinearProgress aria-label={word("queues")} />}
-      <Problems problems={answer?.problems} />
-      {answer && (
-        <Rows label={word("queues")} rows={queues.slice(page * PAGE_SIZE, (page + 1) * PAGE_SIZE)} columns={columns}
-          keyOf={(/** @type {Queue} */ queue) => JSON.stringify([queue.vhost, queue.name])} />
+      {(answer?.next || cursor > 1) && (
+        <Alert severity="info" sx={{ mb: 2 }}>
+          {word("moreQueues")}
+          <Button size="small" disabled={cursor === 1} onClick={() => setCursor(1)}>{word("firstPart")}</Button>
+          <Button size="small" disabled={!answer?.next} onClick={() => setCursor(answer.next)}>{word("nextPart")}</Button>
+        </Alert>
       )}
-      {queues.length > PAGE_SIZE && (
-        <TablePagination component="div" count={queues.length} page={page} rowsPerPage={PAGE_SIZE} rowsPerPageOptions={[PAGE_SIZE]}
-          onPageChange={(_, next) => setPage(next)} />
-      )}
+      <Problems problems={answer?.problems.filter((/** @type {{ object: string }} */ { object }) => object !== "the list")} />
+      {answer && <Rows label={word("queues")} rows={queues} columns={columns} keyOf={(/** @type {Queue} */ queue) => JSON.stringify([queue.vhost, queue.name])} />}
     </>
   );
 }

@@ -20,6 +20,7 @@ import { Language, useStates, useWords } from "./words.js";
 
 /** Pods by the nodes that they run on: what is lost with a node is seen at once. */
 function Nodes({ pods }) {
+  const state = useStates();
   const word = useWords();
   const nodes = Map.groupBy(pods, (pod) => pod.node ?? word("notScheduled"));
   return (
@@ -30,7 +31,7 @@ function Nodes({ pods }) {
             <Typography variant="subtitle2" component="h3" gutterBottom>{node}</Typography>
             {own.map((pod) => (
               <Box key={pod.name} sx={{ display: "flex", alignItems: "center", gap: 1, my: 0.5 }}>
-                <Chip size="small" variant={pod.isReady ? "filled" : "outlined"} color={pod.isReady || pod.state === "Succeeded" ? "success" : "warning"} label={pod.state} />
+                <Chip size="small" variant={pod.isReady ? "filled" : "outlined"} color={pod.isReady || pod.state === "Succeeded" ? "success" : "warning"} label={state(pod.state === "Running" && !pod.isReady ? "NotReady" : pod.state)} />
                 <Typography variant="body2" sx={{ overflowWrap: "anywhere", flexGrow: 1 }}><PodName name={pod.name} />{pod.restarts > 0 && ` (${word("restarts")}: ${pod.restarts})`}</Typography>
               </Box>
             ))}
@@ -81,7 +82,7 @@ function Overview({ release, family, cluster, place, onView }) {
       ]} />
       <Section title={word("volumes")} rows={release.volumes} columns={[
         [word("name"), (volume) => volume.name],
-        [word("state"), (volume) => volume.phase],
+        [word("state"), (volume) => state(volume.phase)],
         [word("size"), ({ size, wanted }) => (size === wanted ? size : `${size ?? "?"} → ${wanted}`)],
         [word("storageClass"), (volume) => volume.storageClass],
       ]} />

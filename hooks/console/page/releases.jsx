@@ -1,17 +1,17 @@
 // The list of releases, renewed every few seconds.
-import { useEffect, useState } from "react";
-import { Box, Button, Link, TablePagination, TextField, Typography } from "@mui/material";
+import { useContext, useEffect, useState } from "react";
+import { Box, Button, Link, TextField, Typography } from "@mui/material";
 import { ask } from "./api.js";
 import { prefixOf } from "./clusters.js";
 import { Health, Missing, Rows, Wrong } from "./parts.jsx";
-import { useWords } from "./words.js";
+import { Language, useWords } from "./words.js";
 
 const RENEWED_EVERY = 5000;
 const CHECKED_EVERY = 30_000;
-const A_PAGE = 50;
 
 /**
- * Polls a path while the view is open, and at once when `trigger` changes. The last response is kept when a request fails.
+ * Polls a path, if there is one, while the view is open, and at once when `trigger` changes. The last response is kept when a request
+ * fails. `every` is a pause in milliseconds, or a function that chooses one for a response.
  * @returns {{ answer?: any, seen?: string, problem?: Error }}
  */
 export function useRenewed(path, every, trigger) {
@@ -20,25 +20,29 @@ export function useRenewed(path, every, trigger) {
     const ending = new AbortController();
     let timer;
     const renew = async () => {
+      let answer;
       try {
-        setFound({ answer: await ask(path, { signal: ending.signal }), seen: new Date().toISOString() });
+        answer = await ask(path, { signal: ending.signal });
+        setFound({ path, answer, seen: new Date().toISOString() });
       } catch (problem) {
         if (ending.signal.aborted) {
           return;
         }
-        setFound((before) => ({ ...before, problem }));
+        setFound((before) => ({ ...(before.path === path && before), path, problem }));
       }
       if (!ending.signal.aborted && every) {
-        timer = setTimeout(renew, every);
+        timer = setTimeout(renew, typeof every === "function" ? every(answer) : every);
       }
     };
-    renew();
+    if (path) {
+      renew();
+    }
     return () => {
       ending.abort();
       clearTimeout(timer);
     };
   }, [path, every, trigger]);
-  return found;
+  return found.path === path ? found : {};
 }
 
 // The states that only the slower check can tell apart.
@@ -81,43 +85,36 @@ export function Heading({ title, search, onSearch }) {
  */
 export function ReleaseTable({ releases, where = [], more = [] }) {
   const word = useWords();
-  const [page, setPage] = useState(0);
-  const first = Math.min(page, Math.floor(Math.max(releases.length - 1, 0) / A_PAGE)) * A_PAGE;
+  const language = useContext(Language);
   return (
-    <>
-      <Rows
-        label={word("releases")}
-        rows={releases.slice(first, first + A_PAGE)}
-        keyOf={addressOf}
-        onChoose={(release) => { window.location.hash = addressOf(release); }}
-        columns={[
-          [word("name"), (release) => <Link href={addressOf(release)} onClick={(event) => event.stopPropagation()}>{release.name}</Link>],
-          ...where,
-          [word("namespace"), (release) => release.namespace],
-          [word("chart"), (release) => release.chart],
-          [word("health"), (release) => <Health health={release.health} />],
-          [word("pods"), ({ pods }) => (pods ? `${pods.ready}/${pods.wanted}` : "–")],
-          ...more,
-          [word("healthDetails"), ({ cause, pending, source, pods }) => (
-            [cause, ...pending, pods && source === "Kubernetes" && word("fromObjects")].filter(Boolean).join("; ")
-          )],
-        ]}
-      />
-      {releases.length > A_PAGE && (
-        <TablePagination component="div" count={releases.length} page={first / A_PAGE} rowsPerPage={A_PAGE} rowsPerPageOptions={[A_PAGE]}
-          onPageChange={(_, next) => setPage(next)} />
-      )}
-    </>
+    <Rows
+      label={word("releases")}
+      rows={releases}
+      keyOf={addressOf}
+      onChoose={(release) => { window.location.hash = addressOf(release); }}
+      columns={[
+        [word("name"), (release) => <Link href={addressOf(release)} onClick={(event) => event.stopPropagation()}>{release.name}</Link>],
+        ...where,
+        [word("namespace"), (release) => release.namespace],
+        [word("chart"), (release) => release.chart],
+        [word("health"), (release) => <Health health={release.health} />],
+        [word("pods"), ({ pods }) => (pods ? `${pods.ready}/${pods.wanted}` : "–")],
+        ...more,
+        [word("healthDetails"), ({ cause, causeZh, pending, source, pods }) => [
+          cause && (language === "en" ? cause : causeZh), ...pending.map((id) => word(id)), pods && source === "Kubernetes" && word("fromObjects"),
+        ].filter(Boolean).join("; ")],
+      ]}
+    />
   );
 }
 
 export function Releases() {
   const word = useWords();
   const { answer, seen, problem } = useRenewed("releases", RENEWED_EVERY);
-  const { answer: checked } = useRenewed("releases?check=true", CHECKED_EVERY);
+  const { answer: checked, problem: isUnchecked } = useRenewed("releases?check=true", CHECKED_EVERY);
   const [search, setSearch] = useState("");
-  const releases = confirmed(answer?.releases ?? [], checked?.releases ?? [])
-    .filter(({ namespace, name, chart, health }) => matches(search, [namespace, name, chart, health]));
+  const releases = confirmed(answer?.releases ?? [], (!isUnchecked && checked?.releases) || [])
+    .filter(({ namespace, name, chart, health }) => matches(search, [namespace, name, chart, health, word(health)]));
   return (
     <>
       <Heading title={word("releases")} search={search} onSearch={setSearch} />

@@ -15,6 +15,11 @@ export function SignIn({ wanted, onDone }) {
   const [problem, setProblem] = useState(/** @type {unknown} */ (undefined));
   const submit = async (/** @type {import("react").FormEvent} */ event) => {
     event.preventDefault();
+    // The browser refuses to send such a header, which would look like a failed connection.
+    if (/[^!-~]/.test(text.trim())) {
+      setProblem({ message: word("tokenCharacters") });
+      return;
+    }
     setToken(cluster, text);
     try {
       await ask(`@${cluster.name}/features`);

@@ -1,12 +1,12 @@
 // The links between sites on one diagram, with their findings and switchover plans.
 import { useContext, useEffect, useState } from "react";
-import { Accordion, AccordionDetails, AccordionSummary, Box, Chip, Link, Paper, Stack, Typography, useTheme } from "@mui/material";
+import { Accordion, AccordionDetails, AccordionSummary, Box, Chip, Link, Paper, Typography, useTheme } from "@mui/material";
 import ExpandMore from "@mui/icons-material/ExpandMore";
 import { Handle, MarkerType, Position } from "@xyflow/react";
 import { order } from "./api.js";
 import { allClusters } from "./clusters.js";
 import { Command } from "./command.jsx";
-import { Found } from "./findings.jsx";
+import { ServerFindings } from "./findings.jsx";
 import { Diagram } from "./landscape.jsx";
 import { Wrong } from "./parts.jsx";
 import { addressOf } from "./releases.jsx";
@@ -127,13 +127,7 @@ export function useGroups(surveys, releases) {
 
 /** @param {{ groups: Group[] }} props */
 export function SiteFindings({ groups }) {
-  const word = useWords();
-  const findings = groups.flatMap((group) => group.findings);
-  return findings.length > 0 && (
-    <Stack role="list" aria-label={word("findings")} spacing={1} sx={{ mb: 2 }}>
-      {findings.map((finding) => <Found key={finding.id + finding.evidence[0]} finding={finding} />)}
-    </Stack>
-  );
+  return <ServerFindings answer={{ findings: groups.flatMap((group) => group.findings) }} />;
 }
 
 /** @param {{ groups: Group[], problem?: Error }} props */

@@ -6,16 +6,15 @@ import { Alert, Box, Button, MenuItem, TextField, Typography } from "@mui/materi
 import styles from "@xterm/xterm/css/xterm.css";
 import { ask } from "./api.js";
 import { Wrong } from "./parts.jsx";
+import { useOrderedPods } from "./pod-order.js";
 import { startSession } from "./terminal-session.js";
 import { useWords } from "./words.js";
 
-/** @typedef {{ name: string, component: string | null, runningContainers: string[] }} Pod */
-
-/** @param {{ release: { pods: Pod[] | null }, place: string }} props */
+/** @param {{ release: Parameters<typeof useOrderedPods>[0], place: string }} props */
 export function Terminal({ release, place }) {
   const word = useWords();
   // The hook image has no shell.
-  const pods = (release.pods ?? []).filter((pod) => pod.component !== "hook");
+  const pods = useOrderedPods(release, place).pods.filter((pod) => pod.component !== "hook");
   const running = pods.flatMap((pod) => pod.runningContainers.map((container) => `${pod.name}/${container}`));
   const [selected, setSelected] = useState("");
   const target = selected || running[0] || "";

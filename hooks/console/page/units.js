@@ -18,3 +18,12 @@ export const formats = {
   ratio: (value) => `${compact(value * 100)}%`,
   seconds: (value) => `${compact(value)} s`,
 };
+
+/** @type {[string, number][]} */
+const TIME_UNITS = [["day", 86_400], ["hour", 3600], ["minute", 60], ["second", 1]];
+
+/** A number of seconds in the largest unit that it has twice. @type {(seconds: number, language: string) => string} */
+export function duration(seconds, language) {
+  const [unit, length] = TIME_UNITS.find(([, size]) => seconds >= 2 * size) ?? ["second", 1];
+  return new Intl.NumberFormat(language, { style: "unit", unit, maximumFractionDigits: 0 }).format(seconds / length);
+}

@@ -16,6 +16,7 @@ const words = {
     "A Kubernetes API bearer token, for example from \"kubectl create token SERVICE_ACCOUNT\". It is kept in memory until you reload or close this page.",
     "Kubernetes API 的 Bearer 令牌，可通过“kubectl create token SERVICE_ACCOUNT”获取。令牌仅保存在内存中，刷新或关闭页面后即清除。",
   ],
+  tokenCharacters: ["A token has only ASCII letters, digits and punctuation. Copy it again.", "令牌只能包含 ASCII 字母、数字和标点，请重新复制。"],
   releases: ["Releases", "Release 列表"],
   search: ["Search", "搜索"],
   name: ["Name", "名称"],
@@ -46,6 +47,10 @@ const words = {
   noObjectFindings: ["No problem in the Kubernetes objects. The servers were not checked.", "Kubernetes 对象未发现问题，但未检查服务器。"],
   notChecked: ["Not checked", "未检查"],
   healthDetails: ["Details", "详情"],
+  "plan-open": ["A plan is open", "存在未完成的计划"],
+  "hooks-skipped": ["The hooks were skipped", "Hook 被跳过"],
+  "restart-pending": ["A restart is pending", "有待执行的重启"],
+  "agent-outdated": ["Pods run an older agent image", "Pod 使用旧的 Agent 镜像"],
   fromObjects: ["From Kubernetes objects only", "仅依据 Kubernetes 对象"],
   Serving: ["Serving", "正常"],
   Operating: ["Operating", "操作中"],
@@ -56,6 +61,14 @@ const words = {
   RolledBack: ["Rolled back", "已回滚"],
   Idle: ["Idle", "未执行"],
   none: ["No results.", "暂无数据。"],
+  loadMore: ["Load more", "加载更多"],
+  retry: ["Try again", "重试"],
+  closeDetails: ["Close", "关闭"],
+  rowRange: ["{from}–{to} of {count}", "第 {from}–{to} 条，共 {count} 条"],
+  "page.first": ["First page", "第一页"],
+  "page.previous": ["Previous page", "上一页"],
+  "page.next": ["Next page", "下一页"],
+  "page.last": ["Last page", "最后一页"],
   missing: ["Some resources could not be read", "部分资源读取失败"],
   unreached: ["Cannot connect to the console server. The data shown may be out of date.", "无法连接控制台服务，显示的数据可能已过时。"],
   lastKnown: ["Last updated", "最后更新于"],
@@ -81,8 +94,8 @@ const words = {
   seconds: ["Duration (s)", "耗时（秒）"],
   was: ["was", "原值"],
   left: [
-    "No Job is running this operation: the Job failed, was stopped or was deleted. To resume, select Start below or rerun the upgrade. Last activity:",
-    "没有 Job 在执行此操作：Job 已失败、被停止或被删除。如需继续，请点击下方的“启动”或重新执行升级。最后活动时间：",
+    "No Job is running this operation: the Job failed, was stopped or was deleted. To resume, select Start below, or repeat the upgrade or action. Last activity:",
+    "没有 Job 在执行此操作：Job 已失败、被停止或被删除。如需继续，请点击下方的“启动”或重新执行升级或操作。最后活动时间：",
   ],
   volumes: ["Volumes (PVCs)", "存储卷（PVC）"],
   size: ["Size", "容量"],
@@ -97,6 +110,11 @@ const words = {
   foreign: ["Not part of this release", "不属于此 Release"],
   noneOpen: ["No operation is running.", "没有正在进行的操作。"],
   finished: ["History", "历史记录"],
+  historyLimit: [
+    "The journal keeps the last 20 operations, counting member operations separately, and the last run of each task.",
+    "仅保留最近 20 次操作（成员操作单独计数），以及每种任务的最近一次运行。",
+  ],
+  task: ["Task", "任务"],
   operation: ["Operation", "操作"],
   ended: ["Finished", "结束时间"],
   step: ["Step", "步骤"],
@@ -111,6 +129,7 @@ const words = {
   filesRefused: ["Log files require create and get permission on pods/exec", "查看日志文件需要 pods/exec 的 create 和 get 权限"],
   maskedLog: ["Credentials and user data are masked", "凭据和用户数据已屏蔽"],
   rotatedRefused: ["Rotated logs require get permission on nodes/proxy", "查看轮转日志需要 nodes/proxy 的 get 权限"],
+  logCut: ["Only the end of this log is shown and filtered. Select Download for all of it.", "仅显示和过滤此日志的末尾部分。点击“下载”可获取完整日志。"],
   followLog: ["Follow", "实时跟踪"],
   filter: ["Filter", "过滤"],
   download: ["Download", "下载"],
@@ -142,6 +161,7 @@ const words = {
   rates: ["Throughput per second", "每秒吞吐量"],
   in: ["Messages in", "生产消息数"],
   out: ["Messages out", "消费消息数"],
+  inAndOut: ["In: {in}/s, out: {out}/s", "每秒生产 {in}，消费 {out}"],
   commands: ["Commands", "命令"],
   restartPodHelp: ["Evicts the pod, unless a PodDisruptionBudget prevents it.", "驱逐该 Pod（PodDisruptionBudget 不允许时会被拒绝）。"],
   restartAll: ["Rolling restart", "滚动重启"],
@@ -259,6 +279,11 @@ const words = {
   memory: ["Memory", "内存"],
   freeDisk: ["Free disk space", "磁盘剩余空间"],
   queues: ["Queues", "队列"],
+  "alarm.memory": ["Memory alarm", "内存告警"],
+  "alarm.disk": ["Disk alarm", "磁盘告警"],
+  moreQueues: ["There are too many queues for one list. The search covers only this part.", "队列过多，无法一次列出。搜索仅覆盖当前部分。"],
+  firstPart: ["First part", "第一部分"],
+  nextPart: ["Next part", "下一部分"],
   vhost: ["Virtual host", "虚拟主机"],
   queueType: ["Type", "类型"],
   messagesReady: ["Ready", "待投递"],
@@ -270,27 +295,53 @@ const words = {
 
 /** What servers tell of themselves, in Chinese; in English the names of the fields say it. */
 export const fields = {
-  address: "地址", attributes: "属性", behindBytes: "复制延迟（字节）", broker: "Broker", brokerOffset: "Broker 位点", brokers: "Broker", clients: "客户端",
-  cluster: "集群", configured: "已配置", consumed: "最近消费时间", consumeEnabled: "允许消费", consumerOffset: "消费位点", diskUsed: "磁盘使用率",
-  epoch: "纪元", flags: "标志", group: "消费组", groups: "消费组", heardSeconds: "距上次通信（秒）", id: "ID", inPerSecond: "每秒写入", inToday: "今日写入",
-  isAnswering: "有响应", isLinked: "已连接", isSynchronizing: "正在同步", keys: "键", lag: "堆积", language: "语言", master: "主节点",
-  maximumMemoryBytes: "内存上限（字节）", maximumOffset: "最大位点", members: "成员", messages: "消息数", minimumOffset: "最小位点", model: "消费模式",
-  name: "名称", nameServers: "NameServer", offset: "复制位点", offsets: "有位点", operationsPerSecond: "每秒操作数", order: "顺序", otherSentinels: "其他 Sentinel",
-  outPerSecond: "每秒读出", outToday: "今日读出", part: "角色", permission: "权限", product: "产品", pullOffset: "拉取位点", queue: "队列", queues: "队列",
-  quorum: "仲裁数", readQueues: "读队列数", replicas: "副本", replicasInSync: "同步副本数", role: "角色", sentinels: "Sentinel", servers: "服务器", set: "主节点名称",
-  sets: "监控的主节点", slotCount: "槽数", slots: "槽", started: "启动时间", state: "状态", subscriptions: "订阅", topic: "主题", topics: "主题",
-  unlinkedSeconds: "断开时长（秒）", updated: "更新时间", uptimeSeconds: "运行时长（秒）", usedMemoryBytes: "已用内存（字节）", version: "版本", writeQueues: "写队列数",
+  address: "地址", attributes: "属性", behindBytes: "复制延迟", broker: "Broker", brokerOffset: "Broker 位点", brokers: "Broker", clients: "客户端",
+  configured: "已配置", consumed: "最近消费时间", consumeEnabled: "允许消费", consumerOffset: "消费位点", diskUsed: "磁盘使用率", flags: "标志", group: "消费组",
+  groups: "消费组", id: "ID", inPerSecond: "每秒写入", inToday: "今日写入", isLinked: "复制链路", keys: "键", lag: "堆积", language: "语言", master: "主节点",
+  members: "成员", messages: "消息数", minimumOffset: "最小位点", model: "消费模式", name: "主节点名称", nameServers: "NameServer", offsets: "有位点", order: "顺序",
+  otherSentinels: "其他 Sentinel", outPerSecond: "每秒读出", part: "角色", permission: "权限", queue: "队列", queues: "队列", quorum: "仲裁数",
+  readQueues: "读队列数", replicas: "副本", replicasInSync: "同步副本数", role: "角色", sentinels: "Sentinel", servers: "服务器", slotCount: "槽数",
+  started: "启动时间", state: "状态", subscriptions: "订阅", topic: "主题", topics: "主题", type: "类型", updated: "更新时间", uptimeSeconds: "运行时长",
+  usedMemoryBytes: "内存", version: "版本", writeQueues: "写队列数",
 };
 
 /** English column headings for the JSON keys that do not read well as words. */
 export const englishFields = {
-  behindBytes: "Lag (bytes)", configured: "Configured on", consumed: "Last consumed", heardSeconds: "Last ACK (s)", id: "ID", isAnswering: "Reachable",
-  isLinked: "Link up", isSynchronizing: "Full sync", maximumMemoryBytes: "maxmemory (bytes)", offsets: "Offsets on", order: "Ordered", part: "Role",
-  set: "Master name", sets: "Monitored masters", unlinkedSeconds: "Link down (s)", uptimeSeconds: "Uptime (s)", usedMemoryBytes: "Used memory (bytes)",
+  behindBytes: "Lag", consumed: "Last consumed", id: "ID", inPerSecond: "In/s", isLinked: "Link", name: "Master name", offsets: "Has offsets", order: "Ordered",
+  otherSentinels: "Other Sentinels", outPerSecond: "Out/s", part: "Role", slotCount: "Slots", uptimeSeconds: "Uptime", usedMemoryBytes: "Memory",
 };
 
 /** English and Chinese labels for the API's enum values. */
 const states = {
+  yes: ["yes", "是"],
+  no: ["no", "否"],
+  // Pods and PVCs
+  NotReady: ["Not ready", "未就绪"],
+  Pending: ["Pending", "等待中"],
+  Succeeded: ["Succeeded", "已完成"],
+  Terminating: ["Terminating", "终止中"],
+  Unknown: ["Unknown", "未知"],
+  ContainerCreating: ["ContainerCreating", "创建容器中"],
+  PodInitializing: ["PodInitializing", "初始化中"],
+  CrashLoopBackOff: ["CrashLoopBackOff", "反复崩溃"],
+  ErrImagePull: ["ErrImagePull", "镜像拉取失败"],
+  ImagePullBackOff: ["ImagePullBackOff", "镜像拉取失败"],
+  CreateContainerConfigError: ["CreateContainerConfigError", "容器配置错误"],
+  Bound: ["Bound", "已绑定"],
+  Lost: ["Lost", "已丢失"],
+  // Alerts
+  critical: ["critical", "严重"],
+  warning: ["warning", "警告"],
+  info: ["info", "提示"],
+  // RocketMQ
+  SYNC_MASTER: ["SYNC_MASTER", "同步主节点"],
+  ASYNC_MASTER: ["ASYNC_MASTER", "异步主节点"],
+  SLAVE: ["SLAVE", "从节点"],
+  rw: ["read-write", "读写"],
+  r: ["read-only", "只读"],
+  w: ["write-only", "只写"],
+  clustering: ["clustering", "集群消费"],
+  broadcasting: ["broadcasting", "广播消费"],
   // Steps
   "not begun": ["pending", "未开始"],
   begun: ["in progress", "进行中"],
@@ -324,6 +375,13 @@ const states = {
   irreversible: ["Point of no return", "不可回退"],
   precondition: ["Checked before the upgrade", "升级前检查"],
   // RabbitMQ nodes and queues
+  classic: ["classic", "经典队列"],
+  quorum: ["quorum", "仲裁队列"],
+  stream: ["stream", "流"],
+  idle: ["idle", "空闲"],
+  flow: ["flow", "流控中"],
+  crashed: ["crashed", "已崩溃"],
+  stopped: ["stopped", "已停止"],
   running: ["running", "运行中"],
   maintenance: ["maintenance", "维护模式"],
   down: ["down", "已停止"],
@@ -334,6 +392,7 @@ const states = {
   "not a member": ["not a member", "不是成员"],
   // Redis servers
   well: ["healthy", "健康"],
+  "full sync": ["full sync", "全量同步中"],
   loading: ["loading", "加载中"],
   suspected: ["suspected", "疑似下线"],
   "other site": ["at the other site", "位于另一站点"],
@@ -345,10 +404,10 @@ const states = {
 
 export const Language = createContext("en");
 
-/** The words of the page in the language that is chosen. */
+/** The words of the page in the language that is chosen. `{name}` in a text stands for that field of `values`. */
 export function useWords() {
   const index = useContext(Language) === "en" ? 0 : 1;
-  return (key) => words[key]?.[index] ?? key;
+  return (key, values = {}) => words[key]?.[index].replace(/\{(\w+)\}/g, (all, name) => values[name] ?? all) ?? key;
 }
 
 /** A state that the server tells, in the language that is chosen. */
