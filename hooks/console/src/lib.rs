@@ -29,6 +29,7 @@ pub(crate) mod events;
 mod features;
 pub mod fleet;
 mod floods;
+mod form_input;
 mod health;
 mod jobs;
 mod key_report;

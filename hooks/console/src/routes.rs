@@ -12,8 +12,9 @@ use crate::releases::{self, ReleasePath};
 use crate::request::PathParameters;
 use crate::state::SharedState;
 use crate::{
-    actions, archive, backups, charts, events, features, health, key_report, keys, live, logs,
-    messages, monitoring, pods, policies, products, review, rotated, sites, starting, terminal,
+    actions, archive, backups, charts, events, features, form_input, health, key_report, keys,
+    live, logs, messages, monitoring, pods, policies, products, review, rotated, sites, starting,
+    terminal,
 };
 
 const RELEASE: &str = "/api/v1/namespaces/{namespace}/releases/{release}";
@@ -124,6 +125,7 @@ pub(crate) fn endpoints() -> ApiRouter<SharedState> {
             )
             .layer(DefaultBodyLimit::max(PREVIEW)),
         )
+        .merge(form_routes())
         .api_route(
             "/api/v1/releases",
             get_with(
@@ -145,6 +147,39 @@ pub(crate) fn endpoints() -> ApiRouter<SharedState> {
                 ),
             ),
         )
+}
+
+/// The endpoints that only the forms use.
+fn form_routes() -> ApiRouter<SharedState> {
+    ApiRouter::new()
+        .api_route(
+            "/api/v1/charts/{chart}/settings",
+            get_with(
+                charts::settings,
+                documented(
+                    "listServerSettings",
+                    "List the servers' settings, and their fields.",
+                ),
+            ),
+        )
+        .api_route(
+            "/api/v1/charts/{chart}/load",
+            post_with(
+                form_input::file,
+                documented(
+                    "loadValues",
+                    "Merge a values file over the chart's defaults.",
+                ),
+            ),
+        )
+        .api_route(
+            "/api/v1/yaml",
+            post_with(
+                form_input::field,
+                documented("readYaml", "Read YAML as Helm does."),
+            ),
+        )
+        .layer(DefaultBodyLimit::max(PREVIEW))
 }
 
 /// The endpoints for the page that shows the releases of several Kubernetes clusters.
