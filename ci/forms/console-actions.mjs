@@ -5,7 +5,7 @@
 // The input has an editor's token. After `unlink a replica`, it continues when another line comes.
 import assert from "node:assert/strict";
 import { browse } from "./browsing.mjs";
-import { nextLine, openRelease } from "./console-session.mjs";
+import { checkChinese, nextLine, openRelease } from "./console-session.mjs";
 
 const [address, release, pod, directory] = process.argv.slice(2);
 const editor = await nextLine();
@@ -37,6 +37,7 @@ await browse(directory, async (/** @type {import("./console-session.mjs").Browse
   await servers.getByRole("row", { name: new RegExp(`A replica is not replicating ${pod} disconnected \\d+ \\w+ –`) }).waitFor();
   assert.equal(await replicas.filter({ hasText: "A replica is not replicating" }).count(), 1, "replicas that are drawn as broken");
   await judge("unlinked");
+  await checkChinese({ page, judge, tab });
   await tab("Overview");
   await page.getByRole("button", { name: "中文" }).click();
   await page.getByRole("listitem").filter({ hasText: "副本未在复制" }).getByText("原因见其日志").waitFor();

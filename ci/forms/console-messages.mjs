@@ -5,7 +5,7 @@
 // The token is the first line of the input. After `cancelled`, it continues when another line comes.
 import assert from "node:assert/strict";
 import { browse } from "./browsing.mjs";
-import { nextLine, openRelease } from "./console-session.mjs";
+import { checkChinese, nextLine, openRelease } from "./console-session.mjs";
 
 const [address, release, topic, key, group, waiting, directory] = process.argv.slice(2);
 
@@ -63,4 +63,6 @@ await browse(directory, async (/** @type {import("./console-session.mjs").Browse
   await judge("resent");
   await button("中文").click();
   await page.getByText(`${group} · 待处理: 0 ·`).waitFor();
-});
+  await button("English").click();
+  await checkChinese({ page, judge, tab });
+}, /401|403.*rotated-logs|net::ERR_/);

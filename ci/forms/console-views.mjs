@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { browse } from "./browsing.mjs";
 import { checkKeys } from "./console-keys.mjs";
-import { nextLine, openRelease } from "./console-session.mjs";
+import { checkChinese, nextLine, openRelease } from "./console-session.mjs";
 
 /** @typedef {import("./console-session.mjs").Browser} Browser */
 
@@ -44,6 +44,7 @@ const groups = {
     await judge("member-down");
     await tab("Overview");
     await page.getByText("Not ready", { exact: true }).waitFor();
+    await checkChinese({ page, judge, tab });
   },
 
   async backups({ page, judge, tab }) {
@@ -95,4 +96,4 @@ const groups = {
 await browse(directory, async (/** @type {Browser} */ browser) => {
   await openRelease(browser.page, address, release, await nextLine());
   await groups[group](browser);
-});
+}, /401|403.*rotated-logs|net::ERR_/);

@@ -20,7 +20,6 @@ from .redis_backup import directory, restorer
 from .redis_release import SIGN_IN, RedisRelease
 from .trial import Trial, scenario
 
-
 # The keys that `console-keys.mjs` opens. Lua can write any byte.
 KEYS = r"""
 for n = 1, 3500 do redis.call("SET", "many:" .. n, "value " .. n) end
@@ -124,7 +123,7 @@ def check_key_report(release: RedisRelease) -> None:
 
 @scenario("console-backups", needs_power=True)
 def backups(trial: Trial) -> None:
-    """In Chromium: create, list, verify and analyze a backup, detect damage, browse keys, and see a restore's state. A reader starts nothing."""
+    """In Chromium: create, list, verify and analyze a backup, detect damage, browse keys, and see a restore. A reader starts nothing."""
     with trial.bed.namespace("accept-console-backups") as namespace:
         store = ObjectStore(trial, namespace)
         release = RedisRelease(trial, namespace, "Redis 8.6", values={"backup": {"enabled": True, "destination": store.location}})

@@ -49,7 +49,7 @@ function Found({ finding }) {
   );
 }
 
-/** The findings in a topology, and its further problems. @param {{ answer: { findings?: Finding[], problems?: { object: string }[] } }} props */
+/** The findings in a topology, and its further problems. @param {{ answer: { findings?: Finding[], problems?: { object: string, why: string }[] } }} props */
 export function ServerFindings({ answer: { findings = [], problems = [] } }) {
   const word = useWords();
   return (

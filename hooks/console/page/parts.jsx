@@ -17,8 +17,11 @@ export function PodName({ name }) {
   return <>{start}<span style={{ whiteSpace: "nowrap" }}>{end}</span></>;
 }
 
-/** A table in pages: columns are pairs of a title and what to show of a row. `chosen` is the key of a row to highlight. */
-export function Rows({ columns, rows, keyOf, onChoose = undefined, chosen = undefined, label, pageSize = 50 }) {
+/**
+ * A table in pages: columns are pairs of a title and what to show of a row. `chosen` is the key of a row to highlight.
+ * @param {{ columns: any[], rows: any[], keyOf: (row: any) => unknown, onChoose?: (row: any) => void, chosen?: string, label: string, pageSize?: number }} props
+ */
+export function Rows({ columns, rows, keyOf, onChoose, chosen, label, pageSize = 50 }) {
   const word = useWords();
   const [wantedPage, setPage] = useState(0);
   const page = Math.min(wantedPage, Math.ceil(rows.length / pageSize) - 1);
@@ -61,7 +64,7 @@ export function Missing({ unknown }) {
   );
 }
 
-/** The failed requests and the faults that a query reports. */
+/** The failed requests and the faults that a query reports. @param {{ problems?: { object: string, why: string }[] }} props */
 export function Problems({ problems = [] }) {
   const word = useWords();
   const lines = new Set(problems.map(({ object, why }) => `${object} ${why}`));
@@ -79,8 +82,8 @@ export function Problems({ problems = [] }) {
  */
 export const PageError = createContext(undefined);
 
-/** What went wrong, and how old that is which is still shown. */
-export function Wrong({ problem, seen = "", action = undefined }) {
+/** What went wrong, and how old that is which is still shown. @param {{ problem: any, seen?: string, action?: import("react").ReactNode }} props */
+export function Wrong({ problem, seen = "", action }) {
   const word = useWords();
   const language = useContext(Language);
   const shown = useContext(PageError);
