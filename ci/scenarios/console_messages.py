@@ -39,6 +39,10 @@ def search_and_resend(trial: Trial, release: Release, topic: str, key: str, grou
     [refused] = console.answers([{"method": "POST", "path": f"{place}/resend", "headers": headers, "body": body}])
     trial.equal(refused["status"], 403, f"status of a reader's resend: {refused['body'][:300]}")
 
+    paths = [f"dead-letters?group={group}&body=true", f"messages?{urlencode({'key': key})}&body=true"]
+    responses = console.answers([{"path": f"{place}/{path}", "headers": bearer(reader)} for path in paths])
+    trial.equal([response["status"] for response in responses], [403, 403], "status of a reader's requests for bodies")
+
     def check_unchanged() -> None:
         trial.equal((get("dead-letters")["waiting"], events()), (waiting, earlier_events), "dead letters and Events after Cancel")
 

@@ -8,7 +8,9 @@ use axum::http::{Request, Response, StatusCode, Uri, header};
 use futures::future::BoxFuture;
 use http_body_util::{BodyExt, Limited};
 use k8s_openapi::api::authentication::v1::SelfSubjectReview;
-use k8s_openapi::api::authorization::v1::SelfSubjectRulesReview;
+use k8s_openapi::api::authorization::v1::{
+    ResourceAttributes, SelfSubjectAccessReview, SelfSubjectRulesReview,
+};
 use kube::client::{Body, Connection};
 use kube::config::Config;
 use midships_client_kubernetes::Transport;
@@ -236,6 +238,26 @@ impl KubernetesConnection {
         review.spec.namespace = Some(namespace.to_owned());
         let reviews = resources(&api, None).about("SelfSubjectRulesReview");
         Ok(permissions_key(reviews.create(&review).await?, caller))
+    }
+
+    /// Whether the caller may make a request.
+    ///
+    /// # Errors
+    /// When the token is rejected, or the API server does not respond.
+    pub(crate) async fn allows(
+        &self,
+        caller: &CallerToken,
+        request: ResourceAttributes,
+    ) -> Result<bool> {
+        let api = self.asked_by(caller);
+        let mut review = SelfSubjectAccessReview::default();
+        review.spec.resource_attributes = Some(request);
+        let reviews = resources(&api, None).about("SelfSubjectAccessReview");
+        Ok(reviews
+            .create(&review)
+            .await?
+            .status
+            .is_some_and(|it| it.allowed))
     }
 
     /// Creates an object with the caller's token.

@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use crate::caller::CallerToken;
 use crate::problem::{ProblemDetails, Result};
-use crate::products::{access_to, run_query};
+use crate::products::{access_to, authorize_content, run_query};
 use crate::releases::ReleasePath;
 use crate::request::{BoundedCount, JsonBody, PathParameters, QueryParameters};
 use crate::state::SharedState;
@@ -142,6 +142,7 @@ impl<const LONGEST: usize> KeySelector<LONGEST> {
     ) -> Result<Json<Value>> {
         let from = position(self.cursor.as_deref(), ValuePosition::of)?;
         let access = access_to(shared, caller, which, &redis::FAMILY, "keys").await?;
+        authorize_content(shared, caller, which, &access).await?;
         let (servers, scope) = redis::connect_to(&access, self.database)?;
         run_query(move || async move {
             of_redis::Value::page(&servers, &scope, &self.key.0, PAGE, from).await

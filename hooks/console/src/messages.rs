@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use crate::caller::CallerToken;
 use crate::problem::{ProblemDetails, Result};
-use crate::products::{ConsumerGroupName, brokers, on_own_thread};
+use crate::products::{ConsumerGroupName, brokers, brokers_for, on_own_thread};
 use crate::releases::ReleasePath;
 use crate::request::{BoundedCount, JsonBody, PathParameters, QueryParameters};
 use crate::state::SharedState;
@@ -48,7 +48,7 @@ pub(crate) struct MessageSearch {
     until: Option<String>,
     /// Maximum number of messages to return. Defaults to 50.
     limit: Option<BoundedCount<1, 200>>,
-    /// Whether to return bodies and properties.
+    /// Whether to return bodies and properties. That needs the permission to read the release's Secret.
     #[serde(default)]
     body: bool,
 }
@@ -82,7 +82,7 @@ pub(crate) async fn find(
     PathParameters(which): PathParameters<ReleasePath>,
     QueryParameters(asked): QueryParameters<MessageSearch>,
 ) -> Result<Json<Value>> {
-    let (pods, mut scope) = brokers(&shared, &caller, &which).await?;
+    let (pods, mut scope) = brokers_for(&shared, &caller, &which, asked.body).await?;
     let search = asked.search()?;
     scope.topic = asked.topic;
     let found =
@@ -102,7 +102,7 @@ pub(crate) struct DeadLetterListOptions {
     since: Option<String>,
     /// Maximum number of messages to return. Defaults to 50.
     limit: Option<BoundedCount<1, 200>>,
-    /// Whether to return bodies and properties.
+    /// Whether to return bodies and properties. That needs the permission to read the release's Secret.
     #[serde(default)]
     body: bool,
 }
@@ -113,7 +113,7 @@ pub(crate) async fn dead_letters(
     PathParameters(which): PathParameters<ReleasePath>,
     QueryParameters(asked): QueryParameters<DeadLetterListOptions>,
 ) -> Result<Json<Value>> {
-    let (pods, scope) = brokers(&shared, &caller, &which).await?;
+    let (pods, scope) = brokers_for(&shared, &caller, &which, asked.body).await?;
     let since = time("since", asked.since.as_deref())?;
     let found = on_own_thread(move || async move {
         DeadLetters::ask_since(

@@ -5,6 +5,7 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
+use k8s_openapi::api::authorization::v1::ResourceAttributes;
 use midships_questions_releases::access::ReleaseConnectionInfo;
 use midships_questions_releases::doctor;
 use midships_questions_releases::families::rocketmq::{self, RocketmqPodClient};
@@ -46,14 +47,50 @@ pub(crate) async fn access_to(
     Ok(access)
 }
 
-/// The servers of a RocketMQ release.
+/// Requires the right to read the release's Secret, which protects the applications' data even if the servers have no password.
+pub(crate) async fn authorize_content(
+    shared: &SharedState,
+    caller: &CallerToken,
+    which: &ReleasePath,
+    access: &ReleaseConnectionInfo,
+) -> Result<()> {
+    let namespace = &which.namespace;
+    let request = ResourceAttributes {
+        namespace: Some(namespace.to_string()),
+        resource: Some("secrets".to_owned()),
+        verb: Some("get".to_owned()),
+        ..ResourceAttributes::default()
+    };
+    if access.has_secrets() || shared.cluster().allows(caller, request).await? {
+        return Ok(());
+    }
+    let detail = format!(
+        "you do not have `get` permission on Secrets in namespace {namespace}; message bodies and the values of keys need it, and the `edit` role includes it"
+    );
+    Err(ProblemDetails::new(StatusCode::FORBIDDEN, detail))
+}
+
+/// The servers of a RocketMQ release, for a query without message bodies.
 pub(crate) async fn brokers(
     shared: &SharedState,
     caller: &CallerToken,
     which: &ReleasePath,
 ) -> Result<(RocketmqPodClient, of_rocketmq::QueryScope)> {
+    brokers_for(shared, caller, which, false).await
+}
+
+/// The servers of a RocketMQ release.
+pub(crate) async fn brokers_for(
+    shared: &SharedState,
+    caller: &CallerToken,
+    which: &ReleasePath,
+    reads_bodies: bool,
+) -> Result<(RocketmqPodClient, of_rocketmq::QueryScope)> {
     let what = "topics, consumer groups and messages";
     let access = access_to(shared, caller, which, &rocketmq::FAMILY, what).await?;
+    if reads_bodies {
+        authorize_content(shared, caller, which, &access).await?;
+    }
     Ok(rocketmq::connect(&access)?)
 }
 

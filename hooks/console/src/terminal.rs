@@ -9,7 +9,7 @@ use axum::Json;
 use axum::extract::{FromRequestParts, Request, State, WebSocketUpgrade};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use k8s_openapi::api::authorization::v1::{ResourceAttributes, SelfSubjectAccessReview};
+use k8s_openapi::api::authorization::v1::ResourceAttributes;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::AttachParams;
 use midships_client_kubernetes::fields::main_container;
@@ -142,20 +142,15 @@ async fn authorize(
 ) -> Result<()> {
     let TerminalPodPath { namespace, pod, .. } = target;
     for verb in ["create", "get"] {
-        let mut review = SelfSubjectAccessReview::default();
-        review.spec.resource_attributes = Some(ResourceAttributes {
+        let request = ResourceAttributes {
             namespace: Some(namespace.to_string()),
             name: Some(pod.to_string()),
             resource: Some("pods".to_owned()),
             subresource: Some("exec".to_owned()),
             verb: Some(verb.to_owned()),
             ..ResourceAttributes::default()
-        });
-        let reviews = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
-        let review = cluster
-            .create(caller, reviews, "SelfSubjectAccessReview", &review)
-            .await?;
-        if !review.status.is_some_and(|status| status.allowed) {
+        };
+        if !cluster.allows(caller, request).await? {
             let detail = format!(
                 "you do not have `{verb}` permission on `pods/exec` for pod {pod} in namespace {namespace}; \
                  a terminal needs `create` and `get`, which the `edit` role includes"

@@ -47,6 +47,12 @@ impl ReleaseConnectionInfo {
         })
     }
 
+    /// Whether the caller had to read a Secret of the release for this.
+    #[must_use]
+    pub fn has_secrets(&self) -> bool {
+        !self.secrets.is_empty()
+    }
+
     pub(crate) fn places(&self) -> PodRoutes {
         self.places.clone()
     }
