@@ -2,7 +2,8 @@
 //! their forms.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
+use std::thread;
 
 use axum::body::Bytes;
 use axum::http::header;
@@ -10,7 +11,6 @@ use axum::response::{IntoResponse, Response};
 use midships_generate::Offering;
 use schemars::JsonSchema;
 use serde::Serialize;
-use tokio::sync::OnceCell;
 
 use crate::problem::{ProblemDetails, Result};
 
@@ -37,6 +37,14 @@ pub(crate) struct Chart {
 /// The contents of form files, by file name.
 type FormFiles = BTreeMap<String, Bytes>;
 
+/// The form files of the built-in charts. They take longer than the rest of the startup, so no request owns that work: one that times
+/// out would discard it.
+static BUILT_IN: LazyLock<Result<FormFiles, String>> = LazyLock::new(|| {
+    midships_generate::outputs()
+        .map(of_forms)
+        .map_err(|error| error.to_string())
+});
+
 /// The built-in charts and the offerings, with their form files.
 #[derive(Clone, Debug)]
 pub struct Catalogue {
@@ -46,9 +54,6 @@ pub struct Catalogue {
     /// The form files of the offerings. They are generated at startup, so that the server refuses
     /// to start with an offering that cannot be generated.
     files_of_offerings: FormFiles,
-    /// The form files of the offerings and the built-in charts. Generated on first use, because that takes longer than the rest of
-    /// the startup.
-    files: OnceCell<FormFiles>,
     pub(crate) offerings: BTreeMap<String, Arc<Offering>>,
 }
 
@@ -61,11 +66,13 @@ fn of_forms(made: impl IntoIterator<Item = (String, Vec<u8>)>) -> FormFiles {
 }
 
 impl Catalogue {
-    /// Lists the built-in charts, and generates the form files of the offerings.
+    /// Lists the built-in charts, and generates the form files of the offerings. Those of the built-in charts follow in the
+    /// background.
     ///
     /// # Errors
     /// When a template fails to render, which is a bug.
     pub fn new(offerings: Vec<Offering>) -> Result<Self, midships_generate::Error> {
+        thread::spawn(|| LazyLock::force(&BUILT_IN));
         let models = midships_generate::models();
         let mut charts: Vec<Chart> = models
             .map(|model| Chart {
@@ -95,7 +102,6 @@ impl Catalogue {
         Ok(Self {
             charts,
             files_of_offerings,
-            files: OnceCell::new(),
             offerings: offerings.collect(),
         })
     }
@@ -112,39 +118,37 @@ impl Catalogue {
 
     /// The charts with the names of their form files.
     pub(crate) async fn list(&self) -> Result<Vec<Chart>> {
-        let files = self.files().await?;
+        let files: Vec<_> = self.files().await?.map(|(name, _)| name).collect();
         let mut charts = self.charts.clone();
         for chart in &mut charts {
             let beginning = format!("{}.", chart.name);
-            let own = files.keys().filter(|name| name.starts_with(&beginning));
-            chart.files = own.cloned().collect();
+            let own = files.iter().filter(|name| name.starts_with(&beginning));
+            chart.files = own.copied().cloned().collect();
         }
         Ok(charts)
     }
 
     /// One form file.
     pub(crate) async fn file(&self, name: &str) -> Result<Response> {
-        let bytes = self.files().await?.get(name).cloned().ok_or_else(|| {
-            ProblemDetails::absent(
-                "form file not found; /api/v1/charts lists the `files` of each chart",
-            )
-        })?;
+        let bytes = self
+            .files()
+            .await?
+            .find(|(file, _)| *file == name)
+            .map(|(_, bytes)| bytes.clone())
+            .ok_or_else(|| {
+                ProblemDetails::absent(
+                    "form file not found; /api/v1/charts lists the `files` of each chart",
+                )
+            })?;
         Ok(([(header::CONTENT_TYPE, "application/json")], bytes).into_response())
     }
 
-    pub(crate) async fn files(&self) -> Result<&FormFiles> {
-        let make = async || {
-            let own = || {
-                midships_generate::outputs()
-                    .map(of_forms)
-                    .map_err(ProblemDetails::bug)
-            };
-            let mut files = tokio::task::spawn_blocking(own)
-                .await
-                .map_err(ProblemDetails::bug)??;
-            files.extend(self.files_of_offerings.clone());
-            Ok(files)
-        };
-        self.files.get_or_try_init(make).await
+    /// Waits for all form files.
+    async fn files(&self) -> Result<impl Iterator<Item = (&String, &Bytes)>> {
+        let built_in = tokio::task::spawn_blocking(|| BUILT_IN.as_ref()).await;
+        let built_in = built_in
+            .map_err(ProblemDetails::bug)?
+            .map_err(ProblemDetails::bug)?;
+        Ok(self.files_of_offerings.iter().chain(built_in))
     }
 }

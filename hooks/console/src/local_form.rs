@@ -48,7 +48,7 @@ pub async fn serve(
         .await
         .map_err(unavailable)?;
     let address = socket.local_addr().map_err(unavailable)?;
-    catalogue.files().await.map_err(|problem| problem.detail)?;
+    catalogue.list().await.map_err(|problem| problem.detail)?;
     ready(&format!(
         "http://{address}/#/_new/{}",
         chart.unwrap_or_default()
