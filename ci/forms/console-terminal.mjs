@@ -1,8 +1,8 @@
-// Uses the pod terminal as an editor and as a reader, and keeps the Settings form open during an upgrade.
+// Uses the pod terminal as an editor and as a reader.
 //
 //   node console-terminal.mjs ADDRESS RELEASE DIRECTORY
 //
-// The input has the editor's token, then the reader's. After `editing`, the release must be upgraded to 24 databases.
+// The input has the editor's token, then the reader's. At `idle`, the idle shell must end.
 import assert from "node:assert/strict";
 import { browse } from "./browsing.mjs";
 import { nextLine, openRelease } from "./console-session.mjs";
@@ -35,19 +35,7 @@ await browse(directory, async (/** @type {import("./console-session.mjs").Browse
   await enter("sleep 86400");
   await page.getByText("closed after the idle timeout").waitFor();
 
-  await tab("Settings");
-  const effect = page.locator("#effect");
-  await effect.getByText("No changes.").waitFor();
-  await page.locator('[id="root.persistence.storage.size"]').fill("2Gi");
-  await effect.getByText('"1Gi" → "2Gi"').waitFor();
-  console.log("editing");
-  await effect.getByText("The release changed").waitFor();
-  await effect.getByText('"1Gi" → "2Gi"').waitFor();
-  assert.match(await effect.innerText(), /databases: 24/);
-  assert.doesNotMatch(await effect.innerText(), /tuning\.databases/);
-  await judge("settings-after-upgrade");
-  await page.getByRole("button", { name: "Discard edits" }).click();
-  await effect.getByText("No changes.").waitFor();
+  console.log("idle");
   await nextLine();
 
   await openRelease(page, address, release, reader);

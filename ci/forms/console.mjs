@@ -4,6 +4,7 @@
 //
 // The token is the first line of the input. After `watching` somebody has to make the release grow. Screenshots go to the directory.
 import { createInterface } from "node:readline";
+import assert from "node:assert/strict";
 import { browse, signIn } from "./browsing.mjs";
 
 const [address, release, directory] = process.argv.slice(2);
@@ -71,10 +72,7 @@ await browse(directory, async ({ page, judge, tab }) => {
   await page.getByLabel("Shards", { exact: true }).fill("6");
   await page.locator('[data-path="root.shards.count"] [data-impact="rebalance_slots"]', { hasText: "was 4" }).waitFor();
   // The release is of an offering that shows this field alone.
-  await page.getByText("REPOSITORY/trial-cache --version 1.0.0").waitFor();
-  // A file of values that named the image of the operations would hold it fast in later versions.
-  await page.locator("#effect pre", { hasText: "shards:" }).waitFor();
-  await page.locator("#effect pre", { hasText: /\bimage:/ }).waitFor({ state: "detached" });
+  assert.match(await page.locator("#effect pre").last().innerText(), /^#.*\nshards:\n {2}count: 6\n?$/);
   await page.getByLabel("Replicas per shard", { exact: true }).waitFor({ state: "detached" });
   await judge("settings");
 
@@ -87,6 +85,7 @@ await browse(directory, async ({ page, judge, tab }) => {
   await page.getByRole("option", { name: /^0\.log\./ }).first().click();
   // A line of it is longer than all that the server has told before.
   await page.waitForFunction(() => document.querySelector("#log")?.textContent.includes("x".repeat(1000)));
+  await page.getByText("Only the end of this log is shown").waitFor();
 
   const kept = page.waitForEvent("download");
   await page.getByRole("button", { name: "Download all logs" }).click();

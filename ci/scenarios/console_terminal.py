@@ -1,4 +1,4 @@
-"""The console's pod terminal, and its Settings form during someone else's upgrade."""
+"""The console's pod terminal."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ HANDSHAKE = [
 
 @scenario("console-terminal")
 def terminal(trial: Trial) -> None:
-    """In Chromium: a command runs in a pod, an idle shell ends, a read-only token is refused, and Settings follows an upgrade."""
+    """In Chromium: a command runs in a pod, an idle shell ends, and a read-only token is refused."""
     pictures = screenshots("terminal")
     with trial.bed.namespace("accept-console-terminal") as namespace:
         release = RedisRelease(trial, namespace, "Redis 8.6")
@@ -31,10 +31,9 @@ def terminal(trial: Trial) -> None:
             tell(reader)
             for line in browser.stdout or ():
                 trial.note(line.strip())
-                if line.strip() == "editing":
+                if line.strip() == "idle":
                     until("the idle shell and its command have ended", lambda: not open_terminals(release), 30, every=2)
-                    release.succeed("upgrade", {"tuning": {"databases": 24}})
-                    tell("upgraded")
+                    tell("ended")
         trial.note(f"screenshots: {pictures}")
 
 

@@ -150,12 +150,17 @@
 {{/* Sets .midships.hookValues to the values for `desired.json`. */}}
 {{- define "rocketmq@0.8.0.storeValues" -}}
 {{- $values := omit .Values "global" "enabled" | toJson | fromJson }}
-{{- /* The result is stored in a ConfigMap, which must not expose a Secret. */}}
+{{- /* The result is stored in a ConfigMap, which must not expose a Secret. A template or a List can contain one. */}}
 {{- range $values.extraManifests }}
-  {{- if regexMatch `kind\W+Secret\b` (toJson .) }}
+  {{- $kind := "" }}
+  {{- if kindIs "map" . }}{{ $kind = toString .kind }}{{ end }}
+  {{- $text := toJson . }}
+  {{- $hasSecret := and (regexMatch `kind(\W|\\[nrt])+Secret(List)?\b` $text) (regexMatch `(\b|\\[nrt])(data|stringData)\b` $text) }}
+  {{- if or (eq $kind "Secret") (and (ne $kind "ConfigMap") $hasSecret) }}
     {{- $_ := set $values "extraManifests" (without $values.extraManifests .) }}
   {{- end }}
 {{- end }}
+{{- $_ := set .midships "hasAllManifests" (deepEqual (len (default (list) $values.extraManifests)) (len (default (list) .Values.extraManifests))) }}
 {{- $size := len (toJson $values) }}
 {{- if gt $size 1048576 }}
 {{- $_ := set .midships "refusal" (printf "The values have %d KiB, but must fit in a ConfigMap of 1 MiB. Run `midships check` to find the largest field and its alternatives."

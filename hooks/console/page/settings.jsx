@@ -1,15 +1,17 @@
 // The values of a release in its form, with what a change of them will do before anybody does it.
 import { useContext, useEffect, useMemo, useState } from "react";
 import { Alert, AlertTitle, Box, Button, Chip, LinearProgress, Paper, Typography } from "@mui/material";
-import yaml from "js-yaml";
 import { preview, save } from "./api.js";
 import { CopyButton } from "./command.jsx";
-import { canonical, rebase } from "./edits.js";
+import { patchOf } from "./edits.js";
 import { Prose } from "./form-field.jsx";
-import { withValue, withoutHiddenEdits } from "./form-model.js";
+import { LostSecrets } from "./form-lost.jsx";
+import { withDefaults, withoutHiddenEdits } from "./form-model.js";
 import { Totals, useReview } from "./form-review.jsx";
 import { operationSummaries } from "./form-words.js";
+import { toYaml } from "./form-yaml.js";
 import { Wrong } from "./parts.jsx";
+import { useSettingsDraft } from "./settings-draft.js";
 import { ValuesForm, useChartForm } from "./values-form.jsx";
 import { Language, useStates, useWords } from "./words.js";
 
@@ -17,19 +19,6 @@ const colours = { refused: "error", online: "success", restart: "warning", rollo
 const severities = { "data-loss": "error", downtime: "warning", irreversible: "warning", precondition: "info" };
 /** So long after the last letter it is asked what a change takes. */
 const PAUSE = 400;
-
-/** The values without those that the chart has by itself, or got when it was published. */
-function given(values, schema, published) {
-  const entries = Object.entries(values).flatMap(([name, value]) => {
-    const own = schema?.properties?.[name];
-    if (own?.properties && value && typeof value === "object") {
-      const inner = given(value, own, published?.[name]);
-      return Object.keys(inner).length > 0 ? [[name, inner]] : [];
-    }
-    return value === undefined || (!own?.["x-pinned"] && canonical(value) === canonical(published?.[name] ?? own?.default)) ? [] : [[name, value]];
-  });
-  return Object.fromEntries(entries);
-}
 
 /** The values that a chart has; that of an offering leaves out most of those of the chart that it is made from. */
 function within(values, schema) {
@@ -121,29 +110,18 @@ export function Settings({ release, cluster }) {
   if (!files) {
     return <><Wrong problem={problem} />{!problem && <LinearProgress aria-label={word("settings")} />}</>;
   }
-  return <Edited release={release} cluster={cluster} chart={chart} version={offering?.version ?? release.chartVersion} files={files} />;
+  return <Edited release={release} cluster={cluster} chart={chart} files={files} />;
 }
 
-function Edited({ release, cluster, chart, version, files }) {
+function Edited({ release, cluster, chart, files }) {
   const word = useWords();
-  const current = useMemo(
-    () => (release.offering ? within({ ...release.values, ...release.offering.values }, files.model) : release.values),
-    [release.offering, release.values, files.model],
-  );
-  // `generation` remounts the form, whose YAML fields keep their own text. `conflicts` is set once the release has changed.
-  const [{ old, values: entered, generation, conflicts }, setDraft] = useState({ old: current, values: current, generation: 0 });
+  // The release's stream repeats unchanged values.
+  const stored = JSON.stringify(release.offering ? within({ ...release.values, ...release.offering.values }, files.model) : release.values);
+  const old = useMemo(() => withDefaults(files.fields, JSON.parse(stored)), [stored, files]);
+  const key = `release:${cluster ?? ""}/${release.namespace}/${release.fullName}`;
+  const { values: entered, generation, conflicts, lost, setValue, discard } = useSettingsDraft(key, files, old);
   const values = useMemo(() => withoutHiddenEdits(files.fields, old, entered), [files, old, entered]);
   const [answer, setAnswer] = useState();
-  const restart = (draft) => {
-    setDraft({ old: current, generation: generation + 1, ...draft });
-    setAnswer(undefined);
-  };
-  if (canonical(current) !== canonical(old)) {
-    restart(rebase(old, values, current, files.model));
-  }
-  const setValue = (path, value) => setDraft((draft) => (
-    draft.generation === generation ? { ...draft, values: withValue(draft.values, path, value) } : draft
-  ));
   const [problem, setProblem] = useState();
   useEffect(() => {
     // What comes after the next change is of no interest.
@@ -160,17 +138,19 @@ function Edited({ release, cluster, chart, version, files }) {
       clearTimeout(timer);
     };
   }, [chart, old, values]);
-  const text = yaml.dump(given(values, files.model, release.published));
   const review = useReview(chart, { values: JSON.stringify(values), before: JSON.stringify(old) });
-  const timeout = answer?.changes?.timeoutSeconds;
-  const command = `helm upgrade ${release.name} REPOSITORY/${chart} --version ${version} --namespace ${release.namespace}`
-    + (cluster ? ` --kube-context ${cluster}` : "")
-    + ` --values values.yaml${timeout ? ` --timeout ${timeout}s` : ""}`;
+  const patch = patchOf(old, values);
+  const hasEdits = Object.keys(patch).length > 0;
+  const file = `${release.name}-changes.yaml`;
+  const command = `midships upgrade ${release.name} --namespace ${release.namespace}${cluster ? ` --kube-context ${cluster}` : ""} --values ${file}`;
+  const text = `# ${word("onlyChanges")}\n${toYaml(release.valuesPath.reduceRight((inner, name) => ({ [name]: inner }), patch))}`;
+  const locked = (path) => release.partialValues.includes(path) && word("partialList");
   return (
     <Box sx={{ display: "grid", gridTemplateColumns: { xs: "minmax(0, 1fr)", lg: "minmax(0, 1fr) 380px" }, gap: 2, alignItems: "start" }}>
-      <ValuesForm key={generation} form={files} values={entered} findings={review.findings} onChange={setValue}
+      <ValuesForm key={generation} form={files} values={entered} findings={review.findings} onChange={setValue} locked={locked}
         note={(path) => answer?.changes && <FieldImpact path={path} preview={answer.changes} />} />
       <Box sx={{ position: { lg: "sticky" }, top: 16, minWidth: 0, overflowWrap: "anywhere" }} id="effect">
+        <LostSecrets lost={lost} />
         {release.comingRevision && <Alert severity="warning" sx={{ mb: 2 }}>{word("upgradePending")}</Alert>}
         {conflicts && (
           <Alert severity={conflicts.length > 0 ? "warning" : "info"} sx={{ mb: 2, overflowWrap: "anywhere" }}>
@@ -183,13 +163,16 @@ function Edited({ release, cluster, chart, version, files }) {
         <Typography variant="h6" component="h2" sx={{ mt: 2 }}>{word("changes")}</Typography>
         <Wrong problem={problem ?? review.problem} />
         {answer && <Effect answer={answer} />}
-        {release.values.extraManifests && <Alert severity="warning" sx={{ mt: 3 }}>{word("secretsOmitted")}</Alert>}
-        <Typography sx={{ mt: 3 }}>{word("command")}</Typography>
-        <Paper variant="outlined" component="pre" tabIndex={0} sx={{ p: 1.5, fontSize: 12, whiteSpace: "pre-wrap" }}>{command}</Paper>
-        <CopyButton text={command} />
-        <Button onClick={() => save(new Blob([text], { type: "application/yaml" }), "values.yaml")}>{word("download")} values.yaml</Button>
-        <Button onClick={() => restart({ values: current })}>{word("discard")}</Button>
-        <Paper variant="outlined" component="pre" tabIndex={0} sx={{ p: 1.5, fontSize: 12, maxHeight: "40vh", overflow: "auto" }}>{text}</Paper>
+        {hasEdits && (
+          <>
+            <Typography sx={{ mt: 3 }}>{word("command")}</Typography>
+            <Paper variant="outlined" component="pre" tabIndex={0} sx={{ p: 1.5, fontSize: 12, whiteSpace: "pre-wrap" }}>{command}</Paper>
+            <Button disabled={!review.isValid} onClick={() => save(new Blob([text], { type: "application/yaml" }), file)}>{word("download")} {file}</Button>
+            <CopyButton text={command} />
+            <Button onClick={discard}>{word("discard")}</Button>
+            <Paper variant="outlined" component="pre" tabIndex={0} sx={{ p: 1.5, fontSize: 12, maxHeight: "40vh", overflow: "auto" }}>{text}</Paper>
+          </>
+        )}
       </Box>
     </Box>
   );

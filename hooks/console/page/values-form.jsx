@@ -6,7 +6,10 @@ import { Problem, ask } from "./api.js";
 import { Editor, isCollection } from "./form-editor.jsx";
 import { Prose } from "./form-field.jsx";
 import { FieldFindings, FindingText, Messages } from "./form-findings.jsx";
-import { at, breadcrumb, essentials, fieldsOf, helpOf, isVisible, isWithin, search, searchSettings, titleOf, unmetConditions, withDefaults } from "./form-model.js";
+import {
+  at, breadcrumb, essentials, fieldsOf, helpOf, innerTitles, isVisible, isWithin, search, searchSettings, titleOf, unmetConditions, withDefaults,
+} from "./form-model.js";
+import { RETRY_MILLISECONDS } from "./form-review.jsx";
 import { focusInput } from "./form-rows.jsx";
 import { categorize } from "./form-sections.js";
 import { SettingResults } from "./form-settings.jsx";
@@ -46,7 +49,15 @@ async function load(name) {
 export function useChartForm(name) {
   const [state, setState] = useState(/** @type {{ form?: Form, problem?: Error & { status: number } }} */ ({}));
   useEffect(() => {
-    load(name).then((form) => setState({ form }), (problem) => setState({ problem }));
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    let timer;
+    // A console that has just started on a slow machine is still generating its forms.
+    const attempt = () => load(name).then((form) => setState({ form }), (problem) => {
+      setState({ problem });
+      timer = problem.status === 504 ? setTimeout(attempt, RETRY_MILLISECONDS) : undefined;
+    });
+    attempt();
+    return () => clearTimeout(timer);
   }, [name]);
   return state;
 }
@@ -105,17 +116,18 @@ function FieldGrid({ fields, depth, render }) {
 }
 
 /**
- * `note` returns extra content for a field, such as the impact of an edit.
+ * `note` returns extra content for a field, such as the impact of an edit. `locked` returns why a field cannot be edited, if it cannot.
  * @param {{ form: Form, values: import("./form-model.js").Values, findings: Finding[], onChange: (path: string, value: unknown) => void,
- *   note?: (path: string) => import("react").ReactNode }} props
+ *   note?: (path: string) => import("react").ReactNode, locked?: (path: string) => string | false }} props
  */
-export function ValuesForm({ form: { model, ui, fields, first, settings }, values: given, findings, onChange, note }) {
+export function ValuesForm({ form: { model, ui, fields, first, settings }, values: given, findings, onChange, note, locked }) {
   const word = useWords();
   const language = useContext(Language);
   const start = { section: ESSENTIALS, query: "", isExpanded: false, focus: "" };
   const [view, setView] = useState(start);
   useEffect(() => {
-    const place = document.querySelector(`[data-path="${CSS.escape(`root.${view.focus}`)}"]`);
+    const places = [...document.querySelectorAll("[data-path]")];
+    const place = places.findLast((one) => isWithin(`root.${view.focus}`, one.getAttribute("data-path") ?? ""));
     // In a row of a map, the key is already there.
     focusInput(place?.querySelector(":scope > * > :has([id$=':value'])") ?? place);
   }, [view]);
@@ -150,8 +162,8 @@ export function ValuesForm({ form: { model, ui, fields, first, settings }, value
     const section = first.includes(field) ? ESSENTIALS : field.schema["x-group"];
     return (
       <Link component="button" color="inherit" sx={{ font: "inherit", verticalAlign: "baseline", textAlign: "left" }}
-        onClick={() => setView({ ...start, section, isExpanded: true, focus: field.path })}>
-        {breadcrumb([...field.groups, field.schema], language)}{path.slice(field.path.length)}
+        onClick={() => setView({ ...start, section, isExpanded: true, focus: isWithin(path, field.path) ? path : field.path })}>
+        {[breadcrumb([...field.groups, field.schema], language), ...innerTitles(field.schema, path.slice(field.path.length), language)].join(" › ")}
       </Link>
     );
   };
@@ -162,8 +174,9 @@ export function ValuesForm({ form: { model, ui, fields, first, settings }, value
   const render = (field) => {
     const { path, schema } = field;
     const [unmet] = unmetConditions(field, values);
-    if (unmet) {
-      return <><Typography variant="body2">{titleOf(schema, language)}</Typography><FormHelperText>{word("dependsOn")}{linkTo(unmet)}</FormHelperText></>;
+    const obstacle = unmet ? <>{word("dependsOn")}{linkTo(unmet)}</> : locked?.(path);
+    if (obstacle) {
+      return <><Typography variant="body2">{titleOf(schema, language)}</Typography><FormHelperText>{obstacle}</FormHelperText></>;
     }
     const own = placed.filter((one) => one.field === field).map(({ finding }) => finding);
     const ofOthers = own.filter((finding) => !isWithin(finding.path, path));

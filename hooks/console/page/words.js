@@ -139,7 +139,7 @@ const words = {
   changes: ["Change preview", "变更预览"],
   noChanges: ["No changes.", "暂无变更。"],
   refused: ["Invalid values", "配置无效"],
-  command: ["To apply the changes, download values.yaml and run:", "如需应用变更，请下载 values.yaml 并执行："],
+  command: ["To apply the changes, download the file and run:", "如需应用变更，请下载该文件并执行："],
   copied: ["Copied", "已复制"],
   notCopied: ["Copy failed", "复制失败"],
   language: ["中文", "English"],
@@ -188,9 +188,13 @@ const words = {
   takeBack: ["Roll back", "回滚"],
   takeBackHelp: ["Undoes the completed steps in reverse order.", "按相反顺序撤销已完成的步骤。"],
   // Settings
-  secretsOmitted: [
-    "These values omit any Secret in extraManifests. Add it back before you upgrade, or Helm deletes it.",
-    "这些 values 不包含 extraManifests 中的 Secret。请在升级前补回，否则 Helm 会将其删除。",
+  onlyChanges: [
+    "Only the changes, for midships upgrade. With helm upgrade, add --reset-then-reuse-values.",
+    "仅包含变更，供 midships upgrade 使用。使用 helm upgrade 时，请加上 --reset-then-reuse-values。",
+  ],
+  partialList: [
+    "The console does not see the Secrets that this list may have, so it cannot edit the list. Change it in your values file.",
+    "控制台看不到此列表中可能存在的 Secret，因此无法编辑此列表。请在您的 values 文件中修改。",
   ],
   releaseChanged: ["The release changed", "Release 已变更"],
   editsKept: ["The form now shows its new values. Any edits of yours are kept.", "表单已更新为新的配置，并保留了您的修改。"],

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { rebase } from "../edits.js";
+import { canonical, patchOf, rebase } from "../edits.js";
 
 const shards = (count, replicas) => ({ shards: { count, replicas } });
 
@@ -21,8 +21,16 @@ test("map entries merge, and lists do not", () => {
   assert.deepEqual(merged, { values: { c: 1, d: 1, list: [1, 2] }, conflicts: ["list"] });
 });
 
-test("a default that the form filled in is not an edit", () => {
-  const schema = { properties: { backup: { properties: { enabled: { default: false } } } } };
-  const theirs = { backup: { enabled: true } };
-  assert.deepEqual(rebase({}, { backup: { enabled: false } }, theirs, schema), { values: theirs, conflicts: [] });
+test("Helm's merge of the exported file gives the edited values, and the file has nothing else", () => {
+  const isMap = (value) => value?.constructor === Object;
+  const merge = (old, patch) => Object.fromEntries(Object.entries({ ...old, ...patch }).filter(([, value]) => value !== null)
+    .map(([key, value]) => [key, isMap(old[key]) && isMap(patch[key]) ? merge(old[key], value) : value]));
+  const leaves = [undefined, 0, "", false, [], [1, 2], {}];
+  const maps = leaves.flatMap((a) => leaves.map((b) => JSON.parse(JSON.stringify({ a, b }))));
+  const trees = maps.flatMap((map) => [map, { a: map, b: 1 }]);
+  for (const [old, edited] of trees.flatMap((one) => trees.map((other) => [one, other]))) {
+    const patch = patchOf(old, edited);
+    assert.deepEqual(merge(old, patch), edited);
+    assert.ok(Object.keys(patch).every((key) => canonical(old[key]) !== canonical(edited[key])));
+  }
 });

@@ -94,6 +94,10 @@ pub struct Details {
     pub coming_revision: Option<u64>,
     /// All values, including defaults.
     pub values: Value,
+    /// The lists of which `values` may lack items, such as the Secrets in `extraManifests`. Setting such a list deletes those items.
+    pub partial_values: Vec<&'static str>,
+    /// For a subchart, the keys under which the release has its values.
+    pub values_path: Vec<String>,
     /// Defaults set when the chart was published, such as the hook image. Do not pin them in a values file.
     pub published: Value,
     /// The release's workloads.
@@ -271,6 +275,10 @@ fn read<'a>(api: &'a dyn Api, place: &'a ReleaseRef) -> BoxFuture<'a, Result<Det
             offering: serde_json::from_value(applied.offering).ok(),
             coming_revision: coming.filter(|coming| own.is_none_or(|own| *coming > own)),
             values,
+            partial_values: Vec::from_iter(
+                (!applied.rendering.has_all_manifests).then_some("extraManifests"),
+            ),
+            values_path: applied.rendering.values_path,
             published: applied.published,
             workloads,
             pods: value_or_record("pods", pods, &mut unknown)

@@ -68,12 +68,19 @@ fn finding(rule: &str, values: &Value, found: &str, allowed: &str) -> Finding {
 pub(super) fn error(values: &Value) -> Option<Finding> {
     let mut stored = values.clone();
     // Do not count the Secrets in `extraManifests`. The chart leaves them out of the ConfigMap, and
-    // finds them with the same pattern.
+    // finds them with the same patterns.
     if let Some(Value::Array(manifests)) = stored.get_mut("extraManifests")
         && !manifests.is_empty()
     {
-        let secret = Regex::new(r"kind\W+Secret\b").ok()?;
-        manifests.retain(|manifest| !secret.is_match(&manifest.to_string()));
+        let kind = Regex::new(r"kind(\W|\\[nrt])+Secret(List)?\b").ok()?;
+        let data = Regex::new(r"(\b|\\[nrt])(data|stringData)\b").ok()?;
+        manifests.retain(|manifest| match manifest["kind"].as_str() {
+            Some("Secret") => false,
+            Some("ConfigMap") => true,
+            _ => ![&kind, &data]
+                .iter()
+                .all(|it| it.is_match(&manifest.to_string())),
+        });
     }
     let size = length(&stored);
     (size + BESIDE_VALUES > LIMIT).then(|| {

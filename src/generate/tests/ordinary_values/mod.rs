@@ -376,3 +376,45 @@ locked:
         assert!(!rendered.contains("other.example"));
     }
 }
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn only_manifests_with_a_secret_are_kept_from_viewers() {
+    let object = |kind: &str, key: &str, rest: Value| json!({"apiVersion": "v1", "kind": kind, "metadata": {"name": "a"}, key: rest});
+    let secret = object("Secret", "stringData", json!({"a": "hunter2"}));
+    let public = [
+        object(
+            "ReferenceGrant",
+            "spec",
+            json!({"to": [{"kind": "Secret"}]}),
+        ),
+        object("ConfigMap", "data", json!({"sample": "kind: Secret"})),
+        json!("apiVersion: v1\nkind: Gateway\nmetadata: {name: a}\nspec: {refs: [{kind: Secret}]}"),
+    ];
+    let hidden = [
+        secret.clone(),
+        object("List", "items", json!([secret])),
+        json!(secret.to_string()),
+        json!(
+            "apiVersion: v1\r\nkind:\r\n  'Secret'\r\nmetadata: {name: a}\r\nstringData: {a: hunter2}"
+        ),
+    ];
+    let root = checkout();
+    for (helm, extra) in helms()
+        .iter()
+        .cycle()
+        .zip(hidden.iter().map(Some).chain([None]))
+    {
+        let values = json!({"extraManifests": public.iter().chain(extra).collect::<Vec<_>>()});
+        let objects = parse(&made("redis", helm, root.path(), &values.to_string(), &[]));
+        assert_eq!(
+            stored(&objects, "desired.json")["values"]["extraManifests"],
+            json!(public),
+            "{extra:?}"
+        );
+        assert_eq!(
+            stored(&objects, "rendering.json")["hasAllManifests"],
+            extra.is_none()
+        );
+    }
+}

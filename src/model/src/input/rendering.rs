@@ -24,6 +24,10 @@ pub struct RenderTimeInput {
     pub creates_secrets: bool,
     /// The [pinned](crate::pins) fields that the user has not set.
     pub defaulted: BTreeSet<String>,
+    /// Whether `extraManifests` in `desired.json` is complete. It never has Secrets, and older charts do not say whether they left any out.
+    pub has_all_manifests: bool,
+    /// The keys under which the parent charts have this chart's values.
+    pub values_path: Vec<String>,
     /// The patch release that the chart has chosen for the servers, if any.
     pub exact_tag: Option<String>,
     /// The content of the connection Secret, if the values enable it.
