@@ -44,7 +44,7 @@ export async function checkKeys({ page, judge, tab }) {
   for (const name of ["hash", "list", "set", "sorted", "stream"]) {
     await button(`t:${name}`).click();
     await loadAll(value);
-    await value.getByText("1–10 of 700").waitFor();
+    await value.getByText("1–8 of 700").waitFor();
   }
   await button("t:hash").click();
   await value.getByRole("row", { name: /^field (\d+) value \1$/ }).first().waitFor();

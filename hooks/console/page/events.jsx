@@ -15,7 +15,7 @@ export function Events({ place }) {
       {!answer && !problem && <LinearProgress aria-label={word("events")} />}
       {answer && (
         <Rows label={word("events")} rows={answer.map((event, index) => ({ ...event, index }))} keyOf={(event) => event.index} columns={[
-          [word("seen"), (event) => when(event.seen, language)],
+          [word("seen"), (event) => <span style={{ whiteSpace: "nowrap" }}>{when(event.seen, language)}</span>],
           [word("object"), (event) => <span style={{ whiteSpace: "nowrap" }}>{event.object}</span>],
           [word("reason"), (event) => `${event.isWarning ? "⚠ " : ""}${event.reason}${event.count > 1 ? ` × ${event.count}` : ""}`],
           [word("message"), (event) => <span style={{ overflowWrap: "anywhere" }}>{event.message}</span>],

@@ -85,11 +85,12 @@ export function Findings({ place, trigger }) {
         )}
         {findings.map((finding) => <Found key={finding.id} finding={finding} />)}
       </Stack>
-      {unknown.map(({ part, why }) => (
-        <Typography key={part + why} variant="body2" color="text.secondary" sx={{ mt: 1, overflowWrap: "anywhere" }}>
-          {word("notChecked")}: {part}: {why}
+      {unknown.length > 0 && (
+        <Typography component="details" variant="body2" color="text.secondary" sx={{ mt: 1, overflowWrap: "anywhere" }}>
+          <summary>{word("notChecked")}: {[...new Set(unknown.map(({ part }) => part))].join(", ")}</summary>
+          {unknown.map(({ part, why }) => <div key={part + why}>{part}: {why}</div>)}
         </Typography>
-      ))}
+      )}
     </>
   );
 }

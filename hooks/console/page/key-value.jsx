@@ -10,7 +10,7 @@ import { Language, useWords } from "./words.js";
 
 /** @typedef {import("./bytes.js").Bytes} Bytes */
 
-const ROWS = 10;
+const ROWS = 8;
 const TEXT = /** @type {const} */ ({ m: 0, fontFamily: "monospace", whiteSpace: "pre-wrap", overflowWrap: "anywhere", overflow: "auto" });
 
 /** The column titles of each kind of collection, and the cells of an element. @type {Record<string, [string[], (element: any, index: number) => string[]]>} */

@@ -11,7 +11,7 @@ import { Language, useWords } from "./words.js";
 
 /** @typedef {{ name: string, type: string, timeLeftMilliseconds: number | null }} Key */
 
-const ROWS = 12;
+const ROWS = 10;
 
 /**
  * @param {{ place: string, pattern: string, database: string, chosen?: string, onChoose: (name: string) => void,

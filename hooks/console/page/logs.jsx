@@ -110,7 +110,7 @@ export function Logs({ release, cluster, place }) {
   const keepAll = () => download(`${place}/logs`, `${release.fullName}.tar.gz`).catch(setProblem);
   return (
     <>
-      <Box sx={{ display: "flex", flexWrap: "wrap", gap: 2, alignItems: "center", mb: 2 }}>
+      <Box sx={{ display: "flex", flexWrap: "wrap", gap: 2, alignItems: "flex-start", mb: 2 }}>
         <TextField select size="small" label={word("container")} value={chosen} onChange={(event) => choose(event.target.value)} sx={{ minWidth: 260 }}>
           {containers.map((name) => <MenuItem key={name} value={name}>{name}</MenuItem>)}
         </TextField>
