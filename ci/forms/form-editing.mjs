@@ -223,6 +223,9 @@ await browse(directory, async (/** @type {import("./console-session.mjs").Browse
     await field("authentication.users[1].name").getByText("no other user has").waitFor();
     assert.equal(await field("authentication.users").locator('[aria-invalid="true"]').count(), 2);
     await judge("list");
+    await search.fill("");
+    await page.getByRole("button", { name: "ACL users › #2 › Name" }).click();
+    await field("authentication.users[1].name").locator("input:focus").waitFor();
   }
 
   async function chinese() {

@@ -98,6 +98,16 @@ export function helpOf(schema, language) {
 /** The titles of nested groups and fields as one breadcrumb. @type {(schemas: Schema[], language: string) => string} */
 export const breadcrumb = (schemas, language) => schemas.map((schema) => titleOf(schema, language)).join(" › ");
 
+/** The titles along a path inside a list, such as `[0].name`. A key of a map stands for itself. @type {(schema: Schema, rest: string, language: string) => string[]} */
+export function innerTitles(schema, rest, language) {
+  const [step, index, name] = /^(?:\[(\d+)\]|\.(\w+))/.exec(rest) ?? [""];
+  const inner = index ? schema.items : schema.properties?.[name];
+  if (!inner) {
+    return rest ? [rest.replace(/^\./, "")] : [];
+  }
+  return [index ? `#${Number(index) + 1}` : (inner.title && titleOf(inner, language)) || name, ...innerTitles(inner, rest.slice(step.length), language)];
+}
+
 /** The fields that match every word, in either language. Matches by name come first. @type {(fields: Field[], query: string) => Field[]} */
 export function search(fields, query) {
   const words = query.toLowerCase().split(/\s+/);

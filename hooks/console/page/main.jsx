@@ -29,6 +29,7 @@ function themeOf(mode) {
       MuiFormControl: { defaultProps: { size: "small" } },
       MuiTextField: { defaultProps: { size: "small" } },
       MuiSelect: { defaultProps: { size: "small" } },
+      MuiFormHelperText: { styleOverrides: { root: { lineHeight: 1.4 } } },
     },
   });
 }
@@ -88,7 +89,7 @@ function Page({ onLanguage, onMode }) {
   return (
     <>
       <AppBar position="static" elevation={0}>
-        <Toolbar sx={{ gap: 1 }}>
+        <Toolbar variant="dense" sx={{ gap: 1 }}>
           <Typography sx={{ flexGrow: 1, fontWeight: 600 }}>
             <Link href="#/" color="inherit" underline="none">midships {!isFormsOnly && word("title")}</Link>
           </Typography>
