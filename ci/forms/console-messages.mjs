@@ -30,6 +30,13 @@ await browse(directory, async (/** @type {import("./console-session.mjs").Browse
     await page.unroute("**/dead-letters?*");
   };
   await openRelease(page, address, release, await nextLine());
+  await tab("Consumer groups");
+  await page.getByLabel("Search").fill(group);
+  await button(group).click();
+  await page.getByRole("dialog").getByLabel("Queues").getByRole("cell", { name: topic, exact: true }).first().waitFor();
+  assert.doesNotMatch(await page.locator("body").innerText(), /\{"|\[object/, "raw JSON in the group's tables");
+  await judge("group");
+  await button("Close").click();
   await tab("Messages");
   await page.getByRole("textbox", { name: "Message key" }).fill(key);
   await choose("Topic", topic);

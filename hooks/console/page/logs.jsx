@@ -133,7 +133,7 @@ export function Logs({ release, cluster, place }) {
       </Box>
       <Wrong problem={problem} />
       {isCut && <Alert severity="info" sx={{ mb: 1 }}>{word("logCut")}</Alert>}
-      <Paper ref={end} variant="outlined" component="pre" id="log" tabIndex={0} aria-label={word("logs")}
+      <Paper ref={end} variant="outlined" component="pre" role="region" id="log" tabIndex={0} aria-label={word("logs")}
         sx={{ p: 1.5, m: 0, height: "60vh", overflow: "auto", fontSize: 12, whiteSpace: "pre-wrap", overflowWrap: "anywhere" }}>{shown}</Paper>
     </>
   );
