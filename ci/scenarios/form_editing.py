@@ -11,7 +11,7 @@ NAMESPACE = "accept-form-editing"
 
 @scenario("form-editing")
 def form_editing(trial: Trial) -> None:
-    """The form keeps and checks what is typed in Chromium. A download with typed YAML installs, and means what Helm reads from that text."""
+    """The form keeps and checks what is typed in Chromium. A download installs, and its typed YAML means what it means to Helm."""
     bed = trial.bed
     screenshots = CACHE / "forms/editing"
     browse_own(trial, "form-editing.mjs", screenshots)
