@@ -16,6 +16,8 @@ exposed:
     # Values that have 5.5.0 must stay valid.
     choices: [4.9.7, 5.4.0, 5.5.0]
   - path: accessControl.enforced
+    help: Clients must sign in. Needs 5.3.3 or later, or version 4 without replicas.
+    helpZh: 客户端必须通过认证。需要 5.3.3 或更高版本，或不带副本的 4.x 版本。
   - path: brokers.groups
     title: Broker groups
     titleZh: Broker 组数

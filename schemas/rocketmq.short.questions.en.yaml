@@ -45,7 +45,7 @@ questions:
     options: ["1Gi", "2Gi", "4Gi", "8Gi", "16Gi", "32Gi", "64Gi"]
   - variable: accessControl.enforced
     label: "Enforce ACL"
-    description: "Reject unauthenticated and unauthorized requests (authenticationEnabled, authorizationEnabled). Needs 5.3.3 or later, or 4 without replicas. On a running release, first set accessControl.secretName and give clients their credentials."
+    description: "Clients must sign in. Needs 5.3.3 or later, or version 4 without replicas."
     group: "Basic"
     type: "boolean"
   - variable: nameServers.storage.className

@@ -45,7 +45,7 @@ questions:
     options: ["1Gi", "2Gi", "4Gi", "8Gi", "16Gi", "32Gi", "64Gi"]
   - variable: accessControl.enforced
     label: "强制 ACL"
-    description: "拒绝未认证或未授权的请求（authenticationEnabled、authorizationEnabled）。需要 5.3.3 或更高版本，或没有副本的 4.x。对运行中的 Release，请先设置 accessControl.secretName 并为客户端配置凭据。"
+    description: "客户端必须通过认证。需要 5.3.3 或更高版本，或不带副本的 4.x 版本。"
     group: "基本"
     type: "boolean"
   - variable: nameServers.storage.className
