@@ -75,12 +75,13 @@ def rocketmq(release: Release) -> ChangeByHand:
     return ChangeByHand("fileReservedTime", "maxTransferCountOnMessageInDisk", is_intact, shorter, restart)
 
 
-@scenario("live-settings", {name: name for name in ("redis", "rabbitmq", "rocketmq")}, needs_power=True, product="redis")
+@scenario("live-settings", {name: name for name in ("redis", "redis-5", "rabbitmq", "rocketmq")}, needs_power=True, product="redis")
 def live_settings(trial: Trial, family: str) -> None:
     """Helm, `reconcile` and `midships upgrade` leave a change by hand that keeps data. The preview names each setting that is reset."""
     with trial.bed.namespace("accept-live-settings") as namespace:
-        if family == "redis":
-            cache = RedisRelease(trial, namespace, "Redis 7.2", values={"memory": {"percent": 10, "policy": "allkeys-lru"}})
+        if family.startswith("redis"):
+            version = "Redis 5.0.6" if family == "redis-5" else "Redis 7.2"
+            cache = RedisRelease(trial, namespace, version, values={"memory": {"percent": 10, "policy": "allkeys-lru"}})
             cache.install()
             check(cache, redis(cache))
         elif family == "rabbitmq":
@@ -117,6 +118,8 @@ def check(release: ChartRelease, change: ChangeByHand) -> None:
             command.run(change.restart, REFUSED, "REFUSED: ", "would undo that")
             said = laptop.run(f"midships restart {release.name} {engineer.flags}")
             trial.check(said.returncode != 0 and "would undo that" in said.stdout + said.stderr, f"`restart` is not refused: {said}")
+            trial.equal(command.preview("")["pods"]["restart"], [], "the pods that restart after the refusal")
+            engineer.cli("reconcile")
             command.run(f"{change.restart} --skip-plan", REFUSED, "the upgrade has failed", "would undo that")
         command.run(f"{change.new_value} --fail-on-data-loss", REFUSED, "DATA LOSS", "Live setting reset")
         trial.check(change.is_intact(), "the change by hand was undone")

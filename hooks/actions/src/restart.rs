@@ -115,6 +115,8 @@ pub(crate) async fn request(
             None if component_of(&pod.metadata).as_deref() == Some("controller") => {
                 (client.resources::<StatefulSet>().cast(), set)
             }
+            // An earlier request keeps its time, so that it is not withdrawn with this one.
+            None if pod.annotations().contains_key(RESTART_ANNOTATION) => continue,
             None => {
                 mark(|| client.resources(), pod, &now).await?;
                 continue;
@@ -128,6 +130,25 @@ pub(crate) async fn request(
         if rolled.insert(workload.to_owned()) {
             workloads
                 .patch_existing(workload, rollout_patch(&now))
+                .await?;
+        }
+    }
+    Ok(())
+}
+
+/// Removes the requests that were made since a time, after their Job has refused. Otherwise the next Job would restart the pods.
+///
+/// # Errors
+/// When the pods cannot be listed or patched.
+pub async fn withdraw(client: &Client, place: &ReleaseRef, since: Timestamp) -> Result<()> {
+    let selector = format!("{CLUSTER_LABEL}={}", place.full_name);
+    for pod in client.resources::<Pod>().list(&selector).await? {
+        let time = pod.annotations().get(RESTART_ANNOTATION);
+        if time.and_then(|time| time.parse::<Timestamp>().ok()) >= Some(since) {
+            let patch = json!({"metadata": {"annotations": {RESTART_ANNOTATION: null}}});
+            client
+                .resources::<Pod>()
+                .patch_existing(&pod.name_any(), patch)
                 .await?;
         }
     }

@@ -1,7 +1,8 @@
 //! The commands that start one of a release's own Jobs and print its log.
 
 use clap::Subcommand;
-use midships_actions::{Action, start};
+use jiff::Timestamp;
+use midships_actions::{Action, restart, start};
 use midships_engine::step::Problem;
 use midships_questions_releases::ReleaseRef;
 
@@ -101,10 +102,15 @@ pub(crate) fn run(request: &ActionCommand) -> Exit {
             if let Err(problem) = confirm(request, place) {
                 return Ok(Failure::Refused(problem).conclude(Clock::start(), None));
             }
+            let began = Timestamp::now();
             match start(person, place, action, &pods, accepts_loss).await {
-                Ok(job) => Ok(job_log::follow(&person.client, &job)
-                    .await
-                    .unwrap_or_else(|failure| failure.conclude(Clock::start(), None))),
+                Ok(job) => {
+                    let exit = job_log::follow(&person.client, &job).await;
+                    if action == Action::Restart && matches!(exit, Ok(Exit::Refused)) {
+                        restart::withdraw(&person.client, place, began).await?;
+                    }
+                    Ok(exit.unwrap_or_else(|failure| failure.conclude(Clock::start(), None)))
+                }
                 Err(refusal) if refusal.status < 500 => {
                     log::complain(&format!("Refused: {refusal}"));
                     Ok(Exit::Refused)

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_model::job_result::JobResult;
-use midships_questions_releases::memory_limits::LoweredLimit;
 
 use crate::families;
 use crate::families::registration::{OperationScope, Release, RunContext};
@@ -17,7 +16,8 @@ use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log;
-use crate::run::settled::{self, SettledSettings, keep_ready};
+use crate::run::comparison::compare_planned;
+use crate::run::settled::{self, SettledSettings};
 
 /// Prints the plans of one phase, or of both upgrade phases, and changes nothing.
 pub(crate) fn plan(phase: Option<Phase>, source: &JobInput) -> Exit {
@@ -92,30 +92,11 @@ fn compare_servers(
     if !log::has_reader() {
         return Some(unchanged);
     }
-    let mut own_access = access.clone();
-    own_access.tls.take_if(|_| !applied.has_tls());
-    let limit = |file: &DesiredFile| LoweredLimit::lowest(file.values(), pods.iter());
-    let mut found = running.live_settings(&own_access, limit(&applied));
-    keep_ready(&mut found.unread, &pods);
-    // The servers cannot be reached with new TLS settings before they have restarted.
-    if !found.settings.is_empty() && applied.has_tls() == file.has_tls() {
-        let mut planned = release.live_settings(
-            access,
-            limit(&applied).filter(|it| Some(*it) == limit(file)),
-        );
-        keep_ready(&mut planned.unread, &pods);
-        if planned.unread.iter().all(|pod| found.unread.contains(pod)) {
-            let known: BTreeSet<_> = found
-                .settings
-                .iter()
-                .map(|it| (&it.pod, &it.name))
-                .collect();
-            planned
-                .settings
-                .retain(|it| known.contains(&(&it.pod, &it.name)));
-            found.settings = planned.settings;
-        }
-    }
+    let mut found = compare_planned(
+        [(&applied, running.as_ref()), (file, release)],
+        access,
+        &pods,
+    );
     for setting in &mut found.settings {
         setting.is_kept &= unchanged.contains(&setting.name);
     }

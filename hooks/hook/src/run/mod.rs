@@ -4,6 +4,7 @@
 //! for a Job and `simulation` for the tests.
 
 mod command;
+pub(crate) mod comparison;
 mod consent;
 mod environment;
 mod installation;

@@ -5,10 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use k8s_openapi::api::core::v1::Pod;
-use midships_client_kubernetes::fields::has_condition;
 use midships_engine::journal::hash;
-use midships_operations_guards::objects::ObjectMetadataAccess;
 use serde_json::json;
 
 /// The lease key with the digests.
@@ -51,14 +48,6 @@ impl SettledSettings {
         let settled = wanted.iter().filter(|it| self.0.contains(&digest(*it)));
         settled.map(|(name, _)| name.clone()).collect()
     }
-}
-
-/// Removes the names of the pods that are absent or not ready.
-pub(crate) fn keep_ready(names: &mut Vec<String>, pods: &[Pod]) {
-    names.retain(|name| {
-        pods.iter()
-            .any(|pod| pod.name() == name && has_condition(pod, "Ready"))
-    });
 }
 
 #[cfg(test)]

@@ -18,7 +18,7 @@ pub(crate) async fn read(client: &Client, desired: &DesiredRelease) -> Compariso
     join_all(servers).await.into_iter().collect()
 }
 
-/// `None` unless the server responds to every request.
+/// `None` unless the server reports its settings and its memory.
 async fn differences(
     client: &Client,
     desired: &DesiredRelease,
@@ -32,8 +32,10 @@ async fn differences(
     let memory = information(client, server, "memory").await.ok()?;
     let mut settings = of_server(desired, server, &found, &memory);
     // The last step of a rotation changes no value, but locks out the clients that still have the old password.
+    // Redis 5 has only one password, and rejects this request.
     if client.credentials.is_some()
-        && let Answer::Passwords(state) = call(Request::Passwords(PasswordHolder::Server)).await?
+        && let Some(Answer::Passwords(state)) =
+            call(Request::Passwords(PasswordHolder::Server)).await
         && state.taken.contains(&PasswordMatch::Other)
     {
         settings.push(LiveSetting {

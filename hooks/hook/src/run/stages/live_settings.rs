@@ -8,23 +8,27 @@ use midships_model::live_setting::{Comparison, LiveSetting};
 use midships_operations_guards::objects::ObjectMetadataAccess;
 use midships_questions_releases::memory_limits::LoweredLimit;
 
-use super::stopped_data::running;
 use crate::input::arguments::Phase;
 use crate::output::failure::Failure;
+use crate::run::comparison::{compare, compare_planned};
 use crate::run::environment::Environment;
 use crate::run::installation::InstalledRelease;
-use crate::run::job::JobRun;
-use crate::run::settled::{self, SettledSettings, keep_ready};
+use crate::run::job::{JobRun, applied_file};
+use crate::run::settled::{self, SettledSettings};
 use crate::run::triggers::ReleaseState;
 
 /// How many times the servers are read before one counts as silent, and the pause in between.
 const READINGS: u32 = 3;
 const PAUSE: Duration = Duration::from_secs(2);
-/// The values that decide whether a Job can reach the servers.
-const ACCESS_GROUPS: [&str; 3] = ["authentication.", "networkPolicy.", "tls."];
+/// The beginnings of the paths that decide whether a Job can reach the servers.
+const ACCESS_FIELDS: [&str; 4] = [
+    "authentication.secret",
+    "authentication.source",
+    "networkPolicy.",
+    "tls.",
+];
 
-/// The changes by hand that the operations leave, and the ready pods that may have more. A pod that is not ready is skipped, because
-/// a restart may be its repair.
+/// The changes by hand that the operations leave, and the ready pods that may have more.
 pub(crate) fn kept(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
@@ -32,19 +36,28 @@ pub(crate) fn kept(
     if run.unchanged_settings.is_empty() {
         return Ok(Comparison::default());
     }
-    let values = it
-        .rollout
-        .applied_desired()
-        .map_or(run.file.values(), |it| &it.values);
-    let limit = LoweredLimit::lowest(values, it.live.pods.iter());
-    let mut found = if run.phase == Phase::Before {
-        let (release, access) = running(run)?;
-        release.live_settings(&access, limit)
+    let (release, pods) = (run.release.as_ref(), &it.live.pods);
+    let applied = if run.phase == Phase::Before {
+        applied_file(run.env, &run.file.desired.full_name)?
     } else {
-        run.release.live_settings(run.access, limit)
+        None
+    };
+    let mut found = if let Some(applied) = applied {
+        let running = run.env.release(&applied)?;
+        compare_planned(
+            [(&applied, running.as_ref()), (&run.file, release)],
+            run.access,
+            pods,
+        )
+    } else {
+        compare(
+            release,
+            run.access,
+            LoweredLimit::lowest(run.file.values(), pods.iter()),
+            pods,
+        )
     };
     (found.settings).retain(|it| it.is_kept && run.unchanged_settings.contains(&it.name));
-    keep_ready(&mut found.unread, &it.live.pods);
     Ok(found)
 }
 
@@ -89,9 +102,9 @@ pub(crate) fn check_restarts(
     // The upgrade may be what lets the Job reach the servers again.
     let may_repair_access = run.situation().release == ReleaseState::WithoutSecret
         || it.changes().unwrap_or_default().iter().any(|change| {
-            ACCESS_GROUPS
+            ACCESS_FIELDS
                 .iter()
-                .any(|group| change.path.starts_with(group))
+                .any(|start| change.path.starts_with(start))
         });
     for pod in found.unread.iter().filter(|pod| restarts(pod)) {
         if !may_repair_access {

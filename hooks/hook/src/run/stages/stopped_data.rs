@@ -42,7 +42,7 @@ struct DataCountsAtStop {
 
 /// Returns the release with the applied values, and the matching access. The stop may change TLS
 /// settings that the running servers do not have yet.
-pub(crate) fn running(
+fn running(
     run: &JobRun<'_, impl Environment>,
 ) -> Result<(Box<dyn Release>, SecretMounts), Failure> {
     let applied = applied_file(run.env, &run.file.desired.full_name)?;

@@ -11,6 +11,7 @@ use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::ResourceExt;
 use midships_client_kubernetes::logs::ContainerLog;
 use midships_client_kubernetes::nodes::{self, StrandedPod};
+use midships_client_kubernetes::objects::RESTART_ANNOTATION;
 use midships_client_kubernetes::place::input_of;
 use midships_client_kubernetes::release::Revision;
 use midships_client_kubernetes::{Client, diagnosis};
@@ -326,7 +327,12 @@ impl ReleaseSnapshot {
         self.is_ready(name)
             && self.sets.iter().flatten().all(|set| {
                 let mut own = self.members(set).filter(|pod| pod.name_any() == name);
-                own.all(|pod| !is_outdated(set, pod))
+                own.all(|pod| {
+                    // A request for a restart does not change what the pod should run.
+                    let mut pod = pod.clone();
+                    pod.annotations_mut().remove(RESTART_ANNOTATION);
+                    !is_outdated(set, &pod)
+                })
             })
     }
 

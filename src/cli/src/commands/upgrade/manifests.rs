@@ -92,7 +92,7 @@ pub(crate) fn with_new_claims(old: &[Value], new: &[Value]) -> Vec<String> {
     pods(&changed).into_keys().collect()
 }
 
-/// The pods that do not run their StatefulSet's current template, given the live StatefulSets and pods.
+/// The pods that do not run their StatefulSet's current template or are marked for a restart, given the live StatefulSets and pods.
 pub(crate) fn outdated(live: &[Value]) -> BTreeSet<String> {
     let current: BTreeMap<&str, &str> = (live.iter())
         .filter_map(|set| {
@@ -104,7 +104,8 @@ pub(crate) fn outdated(live: &[Value]) -> BTreeSet<String> {
         .collect();
     let pods = live.iter().filter(|pod| {
         let wanted = current.get(text(pod, "/metadata/ownerReferences/0/uid"));
-        wanted.is_some_and(|wanted| *wanted != text(pod, POD_REVISION))
+        let is_marked = pod["metadata"]["annotations"]["midships/restart-requested"].is_string();
+        wanted.is_some_and(|wanted| is_marked || *wanted != text(pod, POD_REVISION))
     });
     pods.map(|pod| text(pod, "/metadata/name").to_owned())
         .collect()
@@ -158,7 +159,9 @@ pub(crate) fn diff(old: &[Value], new: &[Value]) -> String {
         // The masker knows Kubernetes objects as the entries of this field.
         let [old, new] = sides.each_ref().map(|side| {
             let object = side.get(name).map(|it| masker.value("extraManifests", it));
-            object.as_ref().map(write_yaml).unwrap_or_default()
+            let text = object.as_ref().map(write_yaml).unwrap_or_default();
+            // A configuration file is one quoted string, which would differ as a whole.
+            text.replace("\\n", "\\n\n")
         });
         TextDiff::from_lines(&old, &new)
             .unified_diff()
