@@ -145,6 +145,8 @@ await browse(directory, async (/** @type {import("./console-session.mjs").Browse
       await page.locator("#lost", { hasText: path }).waitFor();
     }
     assert.equal(await page.locator("#release").inputValue(), "carts");
+    await search.fill("extraManifests");
+    assert.match(await field("extraManifests").locator("textarea").first().inputValue(), /kind: Secret/);
     for (const text of [withoutSecrets, await output()]) {
       assert.match(text, /defaultMode: 256[^]*hz: 20/);
     }

@@ -56,7 +56,7 @@
       {{- if hasPrefix "x-" $key }}
         {{- $_ := unset $value $key }}
       {{- else if and (eq $kind "resources") (not (hasKey $fields $key)) }}
-        {{- $_ := set $value.other $key (index $value $key) }}
+        {{- if not (kindIs "invalid" (index $value $key)) }}{{ $_ := set $value.other $key (index $value $key) }}{{ end }}
         {{- $_ := unset $value $key }}
       {{- end }}
     {{- end }}

@@ -5,7 +5,7 @@
 /** The console's own cluster, when there is no fleet. */
 const ALONE = { name: "", site: "", signIn: "" };
 /** Any cluster answers these paths in the same way. */
-const ANYWHERE = /^(charts|forms|site-groups)\b/;
+const ANYWHERE = /^(charts|forms|site-groups|yaml)\b/;
 
 /** @type {Cluster[]} */
 let clusters = [ALONE];

@@ -14,6 +14,7 @@ const SECRET_TEXT = new RegExp([
   /(pass(words?|wd|phrase)?|pwd|auth|secret|token|cookie|authorization|credentials?|(access|private|api|secret)[_.-]?key)["']?(\s*[=:,]|\s+\S)/,
   /\bkind["']?:\s*["']?Secret\b|\b(stringData|data|env|value)["']?:|PRIVATE KEY|(redis|valkey)-cli/,
   /:\/\/[^\s/]*:\S*@|:\/\/\S*(hook|[?&](sig|key)=)|(^|\s)[<>]\S/,
+  /(^|\s)(-[apu]|--user)[\s=]+\S/,
 ].map(({ source }) => source).join("|"), "i");
 
 /** @type {(value: unknown) => value is Record<string, unknown>} */
@@ -31,7 +32,7 @@ function isSecret(steps, value, parent) {
     return true;
   }
   if (isObject(value)) {
-    return Array.isArray(value) && ARGUMENTS.includes(key) && SECRET_TEXT.test(value.join(" "));
+    return Array.isArray(value) && ARGUMENTS.includes(key) && SECRET_TEXT.test(ARGUMENTS.flatMap((part) => parent[part] ?? []).join(" "));
   }
   return SECRET_KEY.test(key) || SECRET_TEXT.test(String(value)) || VARIABLES.includes(key)
     || (VARIABLES.includes(outer) && key !== "name") || (OWN_KEYS.includes(outer) && /secret/i.test(key));

@@ -35,6 +35,11 @@ function store({ key, draft, lost }) {
   }
 }
 
+/** Leaves only the stored drafts, as a reload does, so that the next person to sign in sees no secret. */
+export function forgetSecrets() {
+  memory.clear();
+}
+
 /**
  * Like `useState`, for JSON that survives unmounting, a new sign-in and a reload.
  * @template T

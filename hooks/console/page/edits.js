@@ -46,6 +46,9 @@ export function patchOf(old, edited) {
   const keys = Object.keys({ ...edited, ...old }).filter((key) => canonical(old[key] ?? null) !== canonical(edited[key] ?? null));
   return Object.fromEntries(keys.map((key) => {
     const [before, after] = [old[key], edited[key]];
-    return [key, isObject(before) && isObject(after) ? patchOf(before, after) : after ?? null];
+    const patch = isObject(before) && isObject(after) ? patchOf(before, after) : after ?? null;
+    // The stored values may have a further resource, such as `ephemeral-storage`, beside `other`, and that spelling wins.
+    const hasResources = ["limits", "requests"].includes(key) && isObject(patch) && isObject(patch.other);
+    return [key, hasResources ? { ...patch, .../** @type {object} */ (patch.other) } : patch];
   }));
 }

@@ -54,7 +54,7 @@ export function YamlInput({ field: { path, schema }, value, onChange }) {
   }, [unread, isList]);
 
   const written = Object.keys(value ?? {}).length === 0 ? "" : toYaml(value);
-  const text = unread ?? (canonical(typed.value) === canonical(value) ? typed.text : written);
+  const text = unread ?? (canonical(typed.value) === canonical(value) ? typed.text ?? written : written);
   const ofValue = useFindings(path);
   const { findings: ofText, problem } = unread === undefined ? {} : refusal;
   const hasError = unread === undefined ? ofValue.some(({ isError }) => isError) : Boolean(ofText);

@@ -6,6 +6,7 @@ import { CacheProvider } from "@emotion/react";
 import { AppBar, Box, Button, Container, CssBaseline, Link, ThemeProvider, Toolbar, Typography, createTheme, useMediaQuery } from "@mui/material";
 import { ask } from "./api.js";
 import { allClusters, isFleet, isSignedIn, setClusters, setToken, signOut } from "./clusters.js";
+import { forgetSecrets } from "./drafts.js";
 import { Fleet } from "./fleet.jsx";
 import { ChartList, Install } from "./install.jsx";
 import { Wrong } from "./parts.jsx";
@@ -84,6 +85,7 @@ function Page({ onLanguage, onMode }) {
   }, []);
   const leave = () => {
     signOut();
+    forgetSecrets();
     setIsIn(false);
   };
   return (

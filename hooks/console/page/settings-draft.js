@@ -1,5 +1,6 @@
 // The edits of a release's settings, which outlast the view and follow the release's upgrades.
 import { useMemo, useState } from "react";
+import { withoutSecrets } from "./draft-secrets.js";
 import { useDraft } from "./drafts.js";
 import { canonical, rebase } from "./edits.js";
 import { at, editsOf, isWithin, withEdits, withValue } from "./form-model.js";
@@ -30,7 +31,9 @@ export function useSettingsDraft(key, { fields }, current) {
   const isOutdated = fields.some(({ path }) => at(draft.values, path) !== undefined && canonical(at(draft.base, path)) !== canonical(at(current, path)));
   if (isOutdated || seen !== canonical(current)) {
     // A list is applied whole, so one from which a reload has erased the release's secrets would delete them.
-    const whole = fields.filter(({ path }) => !lost.paths.some((one) => isWithin(one, `base.${path}`) && one.includes("[")));
+    const intact = withoutSecrets({ base: draft.base }).omitted;
+    const erased = lost.paths.filter((one) => one.includes("[") && !intact.includes(one));
+    const whole = fields.filter(({ path }) => !erased.some((one) => isWithin(one, `base.${path}`)));
     const merged = rebase(withEdits(whole, current, draft.base), withEdits(whole, current, draft.values), current);
     const hasChanged = seen !== canonical(current) || merged.conflicts.length > 0;
     restart({ ...draftOf(/** @type {Values} */ (merged.values)), conflicts: hasChanged ? merged.conflicts : undefined });
@@ -41,5 +44,7 @@ export function useSettingsDraft(key, { fields }, current) {
     const given = value === undefined ? fields.find((field) => field.path === path)?.schema.default : value;
     return { ...now, ...draftOf(withValue(withEdits(fields, current, now.values), path, given)) };
   });
-  return { values, generation, conflicts: draft.conflicts, lost, setValue, discard: () => restart({ values: {}, base: {} }) };
+  // Where the release itself has a secret, the edit of the whole key or list is lost.
+  const paths = [...new Set(lost.paths.map((one) => one.replace(/^base\.([^[]*).*/, "values.$1")))];
+  return { values, generation, conflicts: draft.conflicts, lost: { ...lost, paths }, setValue, discard: () => restart({ values: {}, base: {} }) };
 }

@@ -151,6 +151,7 @@ function Edited({ release, cluster, chart, files }) {
         note={(path) => answer?.changes && <FieldImpact path={path} preview={answer.changes} />} />
       <Box sx={{ position: { lg: "sticky" }, top: 16, minWidth: 0, overflowWrap: "anywhere" }} id="effect">
         <LostSecrets lost={lost} />
+        {(release.offering?.version ?? release.chartVersion) !== files.chart.version && <Alert severity="info" sx={{ mb: 2 }}>{word("otherVersion")}</Alert>}
         {release.comingRevision && <Alert severity="warning" sx={{ mb: 2 }}>{word("upgradePending")}</Alert>}
         {conflicts && (
           <Alert severity={conflicts.length > 0 ? "warning" : "info"} sx={{ mb: 2, overflowWrap: "anywhere" }}>

@@ -192,6 +192,10 @@ const words = {
     "Only the changes, for midships upgrade. With helm upgrade, add --reset-then-reuse-values.",
     "仅包含变更，供 midships upgrade 使用。使用 helm upgrade 时，请加上 --reset-then-reuse-values。",
   ],
+  otherVersion: [
+    "This form is for another chart version. Before you set a field that the release's chart lacks, upgrade the chart.",
+    "此表单对应另一个 Chart 版本。如需设置该 Release 的 Chart 尚不具备的字段，请先升级 Chart。",
+  ],
   partialList: [
     "The console does not see the Secrets that this list may have, so it cannot edit the list. Change it in your values file.",
     "控制台看不到此列表中可能存在的 Secret，因此无法编辑此列表。请在您的 values 文件中修改。",

@@ -12,6 +12,7 @@ test("no credential is stored, wherever it was typed", () => {
     { extraManifests: "- data:\n    a: hunter\n  broken: [" },
     { env: [{ name: "A", value: "hunter" }] },
     { sidecars: [{ env: { A: "hunter" } }, { env: ["A=hunter"] }, { args: ["--password", "hunter"] }, { command: ["redis-cli", "-a", "hunter"] }] },
+    { sidecars: [{ command: ["redis-cli"], args: ["-a", "hunter"] }, { args: ["curl", "-u", "admin:hunter"] }] },
     { configuration: { requirepass: "hunter", masterauth: "hunter", "auth_ldap.dn_lookup_bind.password": "hunter", secretKey: "hunter" } },
     { configuration: [{ default_pass: "hunter" }, { default_pass: "hunter" }] },
     { jvmOptions: ["-Dssl.keyStorePassword=hunter"], url: "amqp://a:hunter@b", rules: "on >hunter", advancedConfig: '{password, <<"hunter">>}' },

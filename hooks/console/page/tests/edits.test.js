@@ -34,3 +34,9 @@ test("Helm's merge of the exported file gives the edited values, and the file ha
     assert.ok(Object.keys(patch).every((key) => canonical(old[key]) !== canonical(edited[key])));
   }
 });
+
+test("a further resource is exported in both of its spellings", () => {
+  const limits = (other) => ({ limits: { cpu: 1, other } });
+  const changed = { "ephemeral-storage": "5Gi", gpu: null };
+  assert.deepEqual(patchOf(limits({ "ephemeral-storage": "1Gi", gpu: 1 }), limits({ "ephemeral-storage": "5Gi" })), { limits: { other: changed, ...changed } });
+});

@@ -238,7 +238,9 @@ impl NormalizationSchema {
             .collect();
         for name in names {
             let amount = members.shift_remove(&name).unwrap_or_default();
-            if let Value::Object(other) = members.entry("other").or_insert_with(|| json!({})) {
+            if let Value::Object(other) = members.entry("other").or_insert_with(|| json!({}))
+                && !amount.is_null()
+            {
                 other.insert(name, amount);
             }
         }

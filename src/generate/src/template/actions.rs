@@ -8,6 +8,8 @@ const KEYWORDS: [&str; 9] = [
 ];
 /// The keywords that need an `end`.
 pub(crate) const BLOCKS: [&str; 5] = ["if", "with", "range", "define", "block"];
+/// Deeper parentheses make an action malformed, so that a user's template cannot overflow the stack.
+const MAX_DEPTH: usize = 100;
 
 /// An operand of a command in a Helm template.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -111,7 +113,7 @@ pub(crate) fn parse(mut text: &str) -> Vec<TemplatePiece> {
             text = &text[end..];
             continue;
         }
-        let mut pipeline = pipeline(&mut rest);
+        let mut pipeline = pipeline(&mut rest, 0);
         let trims_after = rest.starts_with('-');
         let Some(rest) = rest.trim_start_matches('-').strip_prefix("}}") else {
             break;
@@ -168,7 +170,7 @@ pub(crate) fn syntax_error(pieces: &[TemplatePiece]) -> Option<(String, &'static
 }
 
 /// Reads up to a closing parenthesis or the end of the action.
-fn pipeline(rest: &mut &str) -> Pipeline {
+fn pipeline(rest: &mut &str, depth: usize) -> Pipeline {
     let (mut commands, mut command) = (Vec::new(), Vec::new());
     loop {
         *rest = rest.trim_start();
@@ -179,8 +181,8 @@ fn pipeline(rest: &mut &str) -> Pipeline {
             *rest = next;
             commands.push(std::mem::take(&mut command));
         } else if let Some(next) = rest.strip_prefix('(') {
-            *rest = next;
-            let inner = pipeline(rest);
+            *rest = if depth < MAX_DEPTH { next } else { "" };
+            let inner = pipeline(rest, depth + 1);
             // If the closing parenthesis is missing, discard the remaining input, so that the
             // action counts as malformed.
             *rest = rest.strip_prefix(')').unwrap_or_default();
@@ -209,7 +211,10 @@ fn word(rest: &mut &str) -> String {
             closing.map(|(place, _)| place + 1)
         }
         _ => letters
-            .find(|(_, letter)| letter.is_whitespace() || "()|}".contains(*letter))
+            .find(|&(place, letter)| {
+                let follows_keyword = ".$".contains(letter) && BLOCKS.contains(&&rest[..place]);
+                letter.is_whitespace() || "()|}\"`".contains(letter) || follows_keyword
+            })
             .map(|(place, _)| place),
     };
     let (word, after) = rest.split_at(end.unwrap_or(rest.len()));

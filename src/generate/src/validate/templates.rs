@@ -75,6 +75,8 @@ mod tests {
             ("{{ include \"redis.fullname . }}", "template-parses"),
             ("{{ if .Values.a }}", "template-parses"),
             ("{{ end }}", "template-parses"),
+            (&format!("{{{{ {}", "(".repeat(100_000)), "template-parses"),
+            ("{{ if.Values.a }}{{ $a:=\"b (c\" }}{{ end }}", ""),
             ("{{ include \"fullname\" . }}", TEMPLATE_IS_DEFINED),
             ("{{ template \"fullname\" . }}", TEMPLATE_IS_DEFINED),
             ("{{ include \"redis.fullname\" . | quote }}", ""),

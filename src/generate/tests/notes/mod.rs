@@ -13,7 +13,7 @@ const NOTES: [(&str, &str, &str, &str); 18] = [
     (
         "redis",
         "",
-        "kubectl midships watch orders -n shop",
+        "  midships watch orders -n shop",
         "is a placeholder and is never pulled",
     ),
     (

@@ -213,7 +213,7 @@ fn action(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
 /// Whether the newest revision was just created, or Helm or a Job has just written one of the release's ConfigMaps.
 fn is_helm_active(seen: &ReleaseSnapshot) -> bool {
     let maps = seen.maps.iter();
-    let writes = maps.flat_map(|map| map.managed_fields());
+    let writes = maps.flat_map(ResourceExt::managed_fields);
     writes
         .filter_map(|write| Some(write.time.as_ref()?.0))
         .chain(seen.helm.created)

@@ -43,7 +43,10 @@ impl AppliedChart {
 
     /// The keys under which a parent chart has this chart's values, outermost first.
     fn keys(&self, stored: Option<&Revision>) -> Vec<String> {
-        // Helm begins each object with a comment such as `# Source: shop/charts/cache/templates/applied.yaml`.
+        if !self.input.rendering.values_path.is_empty() {
+            return self.input.rendering.values_path.clone();
+        }
+        // Older charts do not record them. Helm begins each object with a comment such as `# Source: shop/charts/cache/templates/applied.yaml`.
         let name = format!("\n  name: {}\n", text(&self.object, "/metadata/name"));
         let manifest = stored.map_or("", |stored| text(&stored.record, "/manifest"));
         let source = (manifest
