@@ -461,7 +461,7 @@ fn pages_together_have_every_key_once() {
         let page = crate::KeyPage::ask(&cluster, &scope, search, Some(&from), &|_| {});
         block_on(page)
     };
-    let names = |keys: Vec<crate::keys::Key>| Vec::from_iter(keys.into_iter().map(|it| it.key));
+    let names = |keys: Vec<crate::keys::Key>| keys.into_iter().map(|it| it.key).collect::<Vec<_>>();
     for (limit, time) in [(3, Duration::MAX), (1_000, Duration::ZERO)] {
         let search = KeySearch {
             limit,
