@@ -10,7 +10,7 @@ from .trial import Trial, scenario
 from .upgrade_command_user import UpgradeCommand
 from .workstation import workstation
 
-CONFIGURATION = {"active-expire-effort": "2", "timeout": "600"}
+CONFIGURATION = {"active-expire-effort": "2", "lfu-log-factor": "12"}
 
 
 @scenario("console-settings")
@@ -32,7 +32,7 @@ def settings(trial: Trial) -> None:
         def apply() -> None:
             before, objects = command.helm("get values"), reader.paste(f"helm get manifest {release.name}")
             reader.paste((pictures / "command.txt").read_text(encoding="utf-8"), pictures)
-            before["tuning"]["configuration"] = {"hz": "20", "timeout": "600"}
+            before["tuning"]["configuration"] = {"hz": 20, "lfu-log-factor": "12"}
             trial.equal(command.helm("get values"), before, "the stored values")
             after = reader.paste(f"helm get manifest {release.name}")
             trial.equal(after.count("\nkind: "), objects.count("\nkind: "), "the number of objects")

@@ -41,7 +41,7 @@ def redis(release: RedisRelease) -> ChangeByHand:
     def is_intact() -> bool:
         return int(release.cli(pod, "DBSIZE")) == COUNT
 
-    return ChangeByHand("maxmemory", "hz", is_intact, "--set memory.percent=11", "--set tuning.threads=2")
+    return ChangeByHand("maxmemory", "hz", is_intact, "--set memory.percent=11", "--set server.pod.annotations.again=once")
 
 
 def rabbitmq(release: RabbitMQ) -> ChangeByHand:
