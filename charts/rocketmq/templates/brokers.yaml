@@ -345,7 +345,7 @@
         {{- if or $.Values.tls.secretName $.Values.controllers.enabled }}
         - name: program
           emptyDir:
-            sizeLimit: 100Mi
+            sizeLimit: 256Mi
         {{- end }}
         {{- include "rocketmq@0.8.0.dataVolume" (merge (dict "hostPath" $.Values.brokers.storage.hostPath
                 "mode" $.Values.brokers.storage.mode "size" $.Values.brokers.storage.size) $) }}

@@ -270,7 +270,7 @@ spec:
         {{- if $.Values.tls.secretName }}
         - name: program
           emptyDir:
-            sizeLimit: 100Mi
+            sizeLimit: 256Mi
         {{- end }}
         {{- with $.Values.proxy.pod.volumes }}
         {{- toYaml . | nindent 8 }}
