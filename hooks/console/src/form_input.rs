@@ -28,6 +28,9 @@ pub(crate) struct YamlText {
 #[serde(deny_unknown_fields)]
 pub(crate) struct ValuesFile {
     /// The file's bytes in Base64: UTF-8, or UTF-16 with a byte order mark.
+    #[schemars(regex(
+        pattern = "^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/][AQgw]==|[A-Za-z0-9+/]{2}[AEIMQUYcgkosw048]=)?$"
+    ))]
     content: String,
 }
 

@@ -28,6 +28,9 @@ const PAGE: FetchLimits = FetchLimits {
     bytes: 10_000,
 };
 
+/// The length of a text that only the size of the request limits.
+const UNLIMITED: usize = usize::MAX;
+
 /// Bytes parsed from text with escape sequences. Up to 5,000 characters fit into a URL, however they are percent-encoded.
 #[derive(Debug, Deserialize)]
 #[serde(try_from = "String")]
@@ -59,11 +62,15 @@ impl<const LONGEST: usize> JsonSchema for EscapedBytes<LONGEST> {
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        json_schema!({
+        let mut schema = json_schema!({
             "type": "string",
             "maxLength": LONGEST,
             "pattern": r"^([^\\]|\\[\\nrt]|\\x[0-9A-Fa-f]{2}|\\u\{[0-9A-CEFa-cef][0-9A-Fa-f]{0,3}\})*$"
-        })
+        });
+        if LONGEST == UNLIMITED {
+            schema.remove("maxLength");
+        }
+        schema
     }
 }
 
@@ -172,7 +179,7 @@ pub(crate) async fn posted_value(
     State(shared): State<SharedState>,
     caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
-    JsonBody(asked): JsonBody<KeySelector<1_000_000>>,
+    JsonBody(asked): JsonBody<KeySelector<UNLIMITED>>,
 ) -> Result<Json<Value>> {
     asked.read(&shared, &caller, &which).await
 }
