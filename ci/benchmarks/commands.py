@@ -13,6 +13,7 @@ from scenarios.trial import Trial
 from scenarios.workstation import Workstation, workstation
 
 from .measure import Failed
+from .safe_defaults import SIZES
 
 NAME = "bench-commands"
 MOST_RUNS = 3
@@ -63,7 +64,8 @@ def run(runs: int, charts: Iterable[str] = tuple(IMAGES)) -> None:
             bed.images(IMAGES[chart])
             laptop.pull(chart)
             with bed.namespace(f"{NAME}-{chart}") as namespace:
-                release = Default(Trial(bed, NAME), namespace, "", values={"imageRegistry": bed.registry}, chart_name=chart)
+                values = {"imageRegistry": bed.registry, **SIZES.get(chart, {})}
+                release = Default(Trial(bed, NAME), namespace, "", values=values, chart_name=chart)
                 release.succeed("install")
                 flags = laptop.log_in(namespace)
                 print_row(f"`{chart}`", release, laptop, flags, min(runs, MOST_RUNS))

@@ -78,7 +78,7 @@ await browse(directory, async (/** @type {Browser} */ browser) => {
   await row(/orders east/).waitFor({ state: "detached" });
   await useRemoteRelease(browser);
   await row(/orders west .* ago/).waitFor();
-  await page.getByText(/replication.role=Primary .*--kube-context west/).waitFor();
+  await page.getByText(/replication.role=Primary .*--context west/).waitFor();
   await diagram.getByText("east · Shanghai · Primary").waitFor();
   await judge("fleet");
 

@@ -140,7 +140,7 @@ def sentinel(trial: Trial, namespace: str, is_secured: bool) -> None:
 
 def cluster(trial: Trial, namespace: str, is_secured: bool) -> None:
     """Without TLS, the cluster starts with pod IPs, and changes to names as `doctor` advises."""
-    release = RedisRelease(trial, namespace, REDIS, chart_name=CLUSTER)
+    release = RedisRelease(trial, namespace, REDIS, chart_name=CLUSTER, values={"shards": {"announceHostnames": is_secured}})
     with writing(release, is_secured, {"cluster": "cluster"}) as applications:
         advice = "--set shards.announceHostnames=true"
         trial.equal(advice in midships(release, "doctor"), not is_secured, "whether doctor advises names")

@@ -32,8 +32,8 @@ export const fleetWords = {
   safeNow: ["Safe now", "现在可以安全切换"],
   notSafeNow: ["Not safe now", "现在不能安全切换"],
   switchoverHelp: [
-    "Run each step after the previous one has succeeded. Then point the clients at the new primary. CHARTS is the address of your charts.",
-    "每一步成功后再执行下一步，最后将客户端指向新的主站点。CHARTS 是 Chart 仓库的地址。",
+    "Run each step after the previous one has succeeded. Then point the clients at the new primary.",
+    "每一步成功后再执行下一步，最后将客户端指向新的主站点。",
   ],
   deployValues: [": deploy these values with their hooks", "：部署以下 values 并运行 Hook"],
 };

@@ -211,6 +211,8 @@ impl<'a> HelmUpgrade<'a> {
             &self.release.applied,
             "applied.json",
         )?;
+        // These objects are applied already, and validating them takes half of Helm's time.
+        helm.arg("--disable-openapi-validation");
         let which = if self.options.post_renderer.is_some() {
             "another"
         } else {
