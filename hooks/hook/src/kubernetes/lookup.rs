@@ -128,7 +128,7 @@ pub(crate) async fn read(
 /// The error message for a release that was not found.
 pub(crate) fn absent(release: &str) -> String {
     format!(
-        "release {release}: no journal found; check the release name and --namespace with `midships releases -A`. If its install was refused, read the log of its failed Job. If it is pending and no Helm command is running, run `unlock`"
+        "release {release}: no journal found; check the release name and --namespace with `helm list --all-namespaces --deployed --failed --pending`. If its install was refused, read the log of its failed Job. If it is pending and no Helm command is running, run `unlock`"
     )
 }
 

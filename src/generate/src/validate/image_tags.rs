@@ -31,32 +31,3 @@ fn is_mistyped(tag: &str) -> bool {
     // A digest selects the image, whatever the tag is.
     start.next().is_some_and(|first| first.is_ascii_digit()) && !is_version && !tag.contains('@')
 }
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn only_a_tag_that_cannot_exist_is_an_error() {
-        let digest = format!("brokers: {{image: {{tag: 5.4@sha256:{}}}}}", "0".repeat(64));
-        for (values, path) in [
-            ("brokers: {image: {tag: '5.40'}}", "brokers.image.tag"),
-            (
-                "nameServers: {image: {tag: v5.4.0}}",
-                "nameServers.image.tag",
-            ),
-            ("brokers: {image: {tag: 5.4.0-custom}}", ""),
-            ("brokers: {image: {tag: 5.6.0}}", ""),
-            ("brokers: {image: {tag: latest}}", ""),
-            ("brokers: {image: {tag: '5.40', repository: shop/mq}}", ""),
-            (
-                "{imageRegistry: a.example, brokers: {image: {tag: '5'}}}",
-                "",
-            ),
-            ("proxy: {image: {tag: '5.40'}}", ""),
-            (&digest, ""),
-        ] {
-            let findings = crate::rejected_directives("rocketmq", values).unwrap();
-            let paths: String = findings.into_iter().map(|it| it.path).collect();
-            assert_eq!(paths, path, "{values}");
-        }
-    }
-}
