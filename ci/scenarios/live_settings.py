@@ -7,6 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from .chart_release import ChartRelease
+from .kubernetes import lives
 from .on_call_engineer import Engineer
 from .rabbitmq_release import RabbitMQ
 from .redis_release import RedisRelease
@@ -121,7 +122,19 @@ def check(release: ChartRelease, change: ChangeByHand) -> None:
             trial.equal(command.preview("")["pods"]["restart"], [], "the pods that restart after the refusal")
             engineer.cli("reconcile")
             command.run(f"{change.restart} --skip-plan", REFUSED, "the upgrade has failed", "would undo that")
+            check_job_alone(engineer)
         command.run(f"{change.new_value} --fail-on-data-loss", REFUSED, "DATA LOSS", "Live setting reset")
         trial.check(change.is_intact(), "the change by hand was undone")
         command.run(change.new_value)
         trial.equal(previewed(), {change.name: [], change.harmless: []}, "the live settings after the new value")
+
+
+def check_job_alone(engineer: Engineer) -> None:
+    """A post-upgrade Job restarts no pod that became outdated without a pre-upgrade Job, as by the console's restart."""
+    release = engineer.release
+    before, api = lives(release.pods()), release.bed.api
+    engineer.kubectl("rollout", "restart", "statefulset", "--selector", "midships/component in (server,broker)")
+    engineer.kubectl("create", "job", "alone", f"--from=cronjob/{release.full_name}-after")
+    until("the Job has failed", lambda: api.get("jobs", release.namespace, "alone")["status"].get("failed"), 120)
+    release.trial.check("would undo that" in engineer.kubectl("logs", "job/alone"), "the Job has failed for another reason")
+    release.trial.equal(lives(release.pods()), before, "pods and their restarts")

@@ -136,7 +136,7 @@ pub(crate) async fn request(
     Ok(())
 }
 
-/// Removes the requests that were made since a time, after their Job has refused. Otherwise the next Job would restart the pods.
+/// Removes the requests that were made since a time, after the restart was refused. Otherwise the next Job would restart the pods.
 ///
 /// # Errors
 /// When the pods cannot be listed or patched.

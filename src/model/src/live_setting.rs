@@ -40,6 +40,9 @@ pub struct LiveSetting {
 pub struct Comparison {
     /// The differences that were found.
     pub settings: Vec<LiveSetting>,
+    /// The pods whose own settings were compared.
+    #[serde(skip)]
+    pub read: Vec<String>,
     /// The pods that did not respond, and may differ in any setting.
     pub unread: Vec<String>,
     /// What else was not compared. None of it protects data.
@@ -59,7 +62,10 @@ impl FromIterator<(String, Option<Vec<LiveSetting>>)> for Comparison {
         let mut comparison = Self::default();
         for (pod, settings) in pods {
             match settings {
-                Some(settings) => comparison.settings.extend(settings),
+                Some(settings) => {
+                    comparison.settings.extend(settings);
+                    comparison.read.push(pod);
+                }
                 None => comparison.unread.push(pod),
             }
         }

@@ -103,20 +103,18 @@ pub(crate) fn run(request: &ActionCommand) -> Exit {
                 return Ok(Failure::Refused(problem).conclude(Clock::start(), None));
             }
             let began = Timestamp::now();
-            match start(person, place, action, &pods, accepts_loss).await {
-                Ok(job) => {
-                    let exit = job_log::follow(&person.client, &job).await;
-                    if action == Action::Restart && matches!(exit, Ok(Exit::Refused)) {
-                        restart::withdraw(&person.client, place, began).await?;
-                    }
-                    Ok(exit.unwrap_or_else(|failure| failure.conclude(Clock::start(), None)))
-                }
+            let exit = match start(person, place, action, &pods, accepts_loss).await {
+                Ok(job) => job_log::follow(&person.client, &job).await,
                 Err(refusal) if refusal.status < 500 => {
                     log::complain(&format!("Refused: {refusal}"));
                     Ok(Exit::Refused)
                 }
-                Err(refusal) => Err(refusal),
+                Err(refusal) => return Err(refusal),
+            };
+            if action == Action::Restart && matches!(exit, Ok(Exit::Refused)) {
+                restart::withdraw(&person.client, place, began).await?;
             }
+            Ok(exit.unwrap_or_else(|failure| failure.conclude(Clock::start(), None)))
         },
     )
 }

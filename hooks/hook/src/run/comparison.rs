@@ -51,7 +51,10 @@ pub(crate) fn compare_planned(
             planned
                 .settings
                 .retain(|it| known.contains(&(&it.pod, &it.name)));
-            found.settings = planned.settings;
+            // The planned release lacks the pods that a scale-in removes.
+            let is_removed = |pod: &String| found.read.contains(pod) && !planned.read.contains(pod);
+            found.settings.retain(|it| is_removed(&it.pod));
+            found.settings.append(&mut planned.settings);
         }
     }
     found

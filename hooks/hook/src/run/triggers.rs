@@ -147,6 +147,7 @@ const POST_UPGRADE: &[Stage] = &[
     CheckCredentials,
     ConnectionSecret(ConnectionSecretPhase::Pending),
     Preflight,
+    CheckLiveSettings,
     CheckReplacements,
     Guards(Guard::Resize),
     Guards(Guard::Prepare),
@@ -294,12 +295,9 @@ impl StageSelector {
             (.., Some(Action::Rebuild)) => REBUILD,
             (.., Some(Action::RecoverControllers)) => RECOVER_CONTROLLERS,
             (.., Some(Action::Restart)) => {
-                return [&[RequireNoPlan, CheckLiveSettings], POST_UPGRADE].concat();
+                return [&[RequireNoPlan], POST_UPGRADE].concat();
             }
-            // An action can be refused, whereas a refusal after an apply would leave the upgrade half done.
-            (_, Phase::After, Some(Action::Reconcile)) => {
-                return [&[CheckLiveSettings], POST_UPGRADE].concat();
-            }
+            (_, Phase::After, Some(Action::Reconcile)) => POST_UPGRADE,
             (ReleaseState::New, ..) => PRE_INSTALL,
             (ReleaseState::Stopped, Phase::Before, _) => PRE_UPGRADE_STOPPED,
             (_, Phase::Before, _) if self.stops => PRE_STOP,

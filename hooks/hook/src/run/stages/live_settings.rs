@@ -21,7 +21,8 @@ use crate::run::triggers::ReleaseState;
 const READINGS: u32 = 3;
 const PAUSE: Duration = Duration::from_secs(2);
 /// The beginnings of the paths that decide whether a Job can reach the servers.
-const ACCESS_FIELDS: [&str; 4] = [
+const ACCESS_FIELDS: [&str; 5] = [
+    "accessControl.secretName",
     "authentication.secret",
     "authentication.source",
     "networkPolicy.",
@@ -61,7 +62,8 @@ pub(crate) fn kept(
     Ok(found)
 }
 
-/// Refuses an upgrade or an action that restarts or stops a server whose data needs a change by hand.
+/// Refuses to restart or stop a server whose data needs a change by hand. The post-upgrade Job checks too, because pods also become
+/// outdated without a pre-upgrade Job, as by the console's restart.
 pub(crate) fn check_restarts(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
@@ -83,7 +85,12 @@ pub(crate) fn check_restarts(
         return Ok(());
     }
     let restarts = |name: &String| restarts_all || due.iter().any(|pod| pod.name() == name);
+    // After an apply, servers can be unreachable until they have restarted, as with new TLS settings.
+    let follows_apply = run.phase == Phase::After && run.requested.action.is_none();
     let mut found = kept(run, it)?;
+    if follows_apply {
+        found.unread.clear();
+    }
     for _ in 1..READINGS {
         if found.unread.iter().any(restarts) {
             run.env.pause(PAUSE);

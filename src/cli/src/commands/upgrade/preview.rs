@@ -292,7 +292,7 @@ impl UpgradePreview {
             list.append(&mut plan.refusals);
         }
         match self.plan.as_mut().and_then(|plan| plan.live_settings.take()) {
-            Some(Comparison { settings, unread, notes }) => {
+            Some(Comparison { settings, unread, notes, .. }) => {
                 self.notes.extend(notes);
                 certain.extend(self.add_live_settings(settings));
                 self.notes.extend((!unread.is_empty()).then(|| {
