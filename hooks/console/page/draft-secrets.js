@@ -14,7 +14,7 @@ const SECRET_TEXT = new RegExp([
   /(pass(words?|wd|phrase)?|pwd|auth|secret|token|cookie|authorization|credentials?|(access|private|api|secret)[_.-]?key)["']?(\s*[=:,]|\s+\S)/,
   /\bkind["']?:\s*["']?Secret\b|\b(stringData|data|env|value)["']?:|PRIVATE KEY|(redis|valkey)-cli/,
   /:\/\/[^\s/]*:\S*@|:\/\/\S*(hook|[?&](sig|key)=)|(^|\s)[<>]\S/,
-  /(^|\s)(-[apu]|--user)[\s=]+\S/,
+  /(^|[\s"'[,])(-[apu]|--user)["']?[\s=,]+\S/,
 ].map(({ source }) => source).join("|"), "i");
 
 /** @type {(value: unknown) => value is Record<string, unknown>} */
@@ -26,6 +26,10 @@ function isSecret(steps, value, parent) {
   const [key = "", outer = ""] = names.toReversed();
   if (['""', "{}", "[]", "true", "false", "null", undefined].includes(JSON.stringify(value))) {
     return false;
+  }
+  // A YAML editor's text has all that was read from it.
+  if (steps.join() === "text" && withoutSecrets({ value: parent.value }).omitted.length > 0) {
+    return true;
   }
   // A manifest that is being typed may not have its kind yet.
   if (key === "stringData" || (key === "data" && parent.kind !== "ConfigMap")) {

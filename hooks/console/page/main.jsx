@@ -72,8 +72,8 @@ function View() {
 async function start() {
   if (!isFormsOnly) {
     setClusters(await fetch("clusters.json").then((answer) => (answer.ok ? answer.json() : [])).catch(() => []));
+    await ask("charts");
   }
-  await ask("charts");
   setToken(allClusters()[0], "");
 }
 

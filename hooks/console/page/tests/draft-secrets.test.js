@@ -13,6 +13,7 @@ test("no credential is stored, wherever it was typed", () => {
     { env: [{ name: "A", value: "hunter" }] },
     { sidecars: [{ env: { A: "hunter" } }, { env: ["A=hunter"] }, { args: ["--password", "hunter"] }, { command: ["redis-cli", "-a", "hunter"] }] },
     { sidecars: [{ command: ["redis-cli"], args: ["-a", "hunter"] }, { args: ["curl", "-u", "admin:hunter"] }] },
+    { sidecars: 'args: ["curl", "-u", "admin:hunter"]' },
     { configuration: { requirepass: "hunter", masterauth: "hunter", "auth_ldap.dn_lookup_bind.password": "hunter", secretKey: "hunter" } },
     { configuration: [{ default_pass: "hunter" }, { default_pass: "hunter" }] },
     { jvmOptions: ["-Dssl.keyStorePassword=hunter"], url: "amqp://a:hunter@b", rules: "on >hunter", advancedConfig: '{password, <<"hunter">>}' },
@@ -34,4 +35,10 @@ test("references to Secrets and the defaults of every chart are stored", () => {
   };
   const draft = JSON.parse(JSON.stringify({ defaults, references }));
   assert.deepEqual(withoutSecrets(draft), { kept: draft, omitted: [] });
+});
+
+test("an editor's text is stored only if its value is", () => {
+  assert.deepEqual(withoutSecrets({ text: "hunter", value: [{ args: ["-u", "hunter"] }] }).kept, { value: [{}] });
+  const harmless = { text: "- a # b", value: ["a"] };
+  assert.deepEqual(withoutSecrets(harmless).kept, harmless);
 });
