@@ -10,6 +10,7 @@ use std::rc::Rc;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use midships_client_kubernetes::degradation::RECONCILED;
 use midships_client_kubernetes::growth::REPLACE_ANNOTATION;
+use midships_client_kubernetes::objects::RESTART_ANNOTATION;
 use midships_engine::journal::hash;
 use midships_engine::step::Moment;
 use midships_operations_members::{Command, ServerInstruction};
@@ -129,8 +130,10 @@ const HAZARDS: &[Hazard] = &[
     (&[PreStop], |it, new| { it.object_to("save"); consent_to_stop(it, new); }, Holds(|it| it.has_recorded("loses data in this stop"))),
     (&[PostUpgrade], |it, _| { it.object_to("save"); outdate(it); }, Refusal("has not saved a snapshot")),
     (&[PreUpgrade, WithoutSecret, PostUpgrade, Restart, Reconcile], |it, new| { changed_by_hand(it, new); outdate(it); }, Refusal("would undo that")),
-    (&[PreUpgrade, Restart, Reconcile], |it, new| { silent_about_settings(it, new); outdate(it); }, Refusal("did not report its settings")),
+    (&[PreUpgrade], |it, new| { silent_about_settings(it, new); outdate(it); }, Refusal("did not report its settings")),
+    (&[Restart, Reconcile], |it, new| { silent_about_settings(it, new); request_restart(it); }, Refusal("did not report its settings")),
     (&[WithoutSecret], |it, new| { silent_about_settings(it, new); outdate(it); }, Holds(|it| it.has_recorded("did not report its settings"))),
+    (&[Reconcile], |it, new| { silent_about_settings(it, new); outdate(it); }, Trace("operate")),
     (&[PostUpgrade], |it, new| { silent_about_settings(it, new); outdate(it); }, Trace("operate")),
     (&[PreUpgrade, Reconcile], silent_about_settings, Trace("operate")),
     (&[Schedule], |it, new| { silent_about_settings(it, new); outdate(it); healing_restarts(it, new); }, Holds(|it| !it.has_recorded("load_certificate"))),
@@ -264,6 +267,13 @@ fn edit_sets(it: &SimulatedRelease, edit: impl Fn(&mut ObjectMeta)) {
 fn outdate(it: &SimulatedRelease) {
     for set in &mut it.objects().live.sets {
         set.status = parse(json!({"updateRevision": "two"}));
+    }
+}
+
+fn request_restart(it: &SimulatedRelease) {
+    for pod in &mut it.objects().live.pods {
+        let annotations = pod.metadata.annotations.get_or_insert_default();
+        annotations.insert(RESTART_ANNOTATION.to_owned(), "now".to_owned());
     }
 }
 

@@ -114,7 +114,10 @@ pub(crate) fn check_restarts(
                 .any(|start| change.path.starts_with(start))
         });
     for pod in found.unread.iter().filter(|pod| restarts(pod)) {
-        if !may_repair_access {
+        // If hooks were skipped, such a change is applied already, and only the restart gives it to the server.
+        let awaits_change =
+            run.phase == Phase::After && it.live.outdated().any(|(_, own, _)| own.name() == pod);
+        if !may_repair_access && !awaits_change {
             let remedy = "retry; if the server stays silent, see `midships doctor`, or restart it with `kubectl delete pod`";
             Err(Problem::new(format!("pod {pod}"), silence, remedy))?;
         }
