@@ -1,5 +1,6 @@
 //! Finds RocketMQ masters that have lost a consume queue, and replicas that would respond differently from their master.
 
+use futures::future::try_join_all;
 use midships_client_kubernetes::Client;
 use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::copies::comparison::{ReplicaComparison, ReplicaMismatchKind};
@@ -32,35 +33,23 @@ pub(super) async fn query(
 ) -> Result<BrokerGroupComparison> {
     let (pods, _) = connect(access)?;
     let (servers, route) = pods.route(&master.address)?;
-    let (original, mut compared) = (
-        BrokerConnection::new(servers, &route, &master.pod),
-        Vec::new(),
-    );
-    for replica in survey
-        .desired
-        .brokers
-        .iter()
-        .filter(|it| it.name == master.name)
-    {
-        // Skip the comparison if a broker does not respond or has no role, because other checks
-        // report that.
-        if survey
-            .view()
-            .settings(&replica.address)
-            .is_ok_and(|it| it.id() > Some(0))
-        {
-            let (_, route) = pods.route(&replica.address)?;
-            compared.push((
-                replica.pod.clone(),
-                replicas::compare(
-                    client,
-                    BrokerConnection::new(servers, &route, &replica.pod),
-                    original,
-                )
-                .await?,
-            ));
-        }
-    }
+    let original = BrokerConnection::new(servers, &route, &master.pod);
+    // Skip the comparison if a broker does not respond or has no role, because other checks
+    // report that.
+    let comparable = survey.desired.brokers.iter().filter(|broker| {
+        let settings = survey.view().settings(&broker.address);
+        broker.name == master.name && settings.is_ok_and(|it| it.id() > Some(0))
+    });
+    let compared: Result<Vec<_>> = try_join_all(comparable.map(async |replica| {
+        let (_, route) = pods.route(&replica.address)?;
+        let copy = BrokerConnection::new(servers, &route, &replica.pod);
+        Ok((
+            replica.pod.clone(),
+            replicas::compare(client, copy, original).await?,
+        ))
+    }))
+    .await;
+    let compared = compared?;
     let lost = match client {
         Some(client) => replicas::losses(client, original).await,
         None => Ok(LostTopicsAndQueues::default()),
