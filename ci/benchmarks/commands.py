@@ -1,4 +1,4 @@
-"""The time of the everyday commands, beside Helm's own dry run, on each chart's usual release and on releases with thousands of declarations."""
+"""The time of the everyday commands, beside Helm's own dry run, on usual releases and on ones with thousands of declarations."""
 
 from __future__ import annotations
 
