@@ -329,6 +329,13 @@ impl RedisConfig {
             (false, false) => "None",
         };
         draft.set("persistence.mode", mode, &append_only);
+        if has_aof && draft.chart == "redis" && self.last_words("appendfsync").is_none() {
+            draft.assume(
+                "persistence.flush",
+                "EverySecond",
+                "as in the source; with Always, a power loss costs no acknowledged write",
+            );
+        }
         for (point, key) in points {
             draft.set("persistence.savePoints[]", point, key);
         }

@@ -208,3 +208,8 @@ fn includes_resolve_by_the_end_of_the_path_and_may_form_a_cycle() {
 fn an_empty_file_is_no_server() {
     assert!(crate::import_files(&[("redis.conf".to_owned(), Vec::new())], |_| {}).is_err());
 }
+
+#[test]
+fn an_aof_without_a_policy_keeps_the_servers_default() {
+    imported("appendonly yes\nmaxmemory 100mb\n").has("persistence.flush: EverySecond");
+}
