@@ -1,0 +1,297 @@
+//! How a server of a Sentinel release finds its master, and who becomes the master when the Sentinels cannot choose.
+//!
+//! A server starts isolated: it copies no master, serves no client and cannot be promoted. A server that does not respond may have the
+//! newest data, however long it is silent, so it is passed over only on evidence or with consent.
+
+use std::cmp::Reverse;
+
+use super::history::Age;
+use super::witness::{TIME_SLACK, covers};
+
+/// How many seconds a master that has returned waits for replicas, whose disks can have the last second that its own lacks.
+const GRACE: u64 = 3;
+
+/// How many seconds a replica that stops tries to get the last writes.
+const DEPARTURE: u64 = 3;
+
+/// A server's role, as another pod sees it.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Role {
+    /// It does not respond.
+    Silent,
+    /// It has started, and not joined yet.
+    Isolated,
+    /// A replica that has joined since its start, so the Sentinels can promote it.
+    Live {
+        /// Whether it is connected to a master.
+        is_linked: bool,
+        /// Its replication offset.
+        offset: u64,
+    },
+    /// A master, which the Sentinels may or may not name.
+    Master,
+    /// It replicates from another release. Only a Job promotes it.
+    Standby,
+}
+
+/// One server.
+#[derive(Clone, Copy, Debug)]
+pub struct Member {
+    /// Its role.
+    pub role: Role,
+    /// How new its data is.
+    pub age: Age,
+    /// Whether it has restarted without writes that it had only in memory.
+    pub has_lost_writes: bool,
+    /// Whether a Job has found that its volume is new.
+    pub is_blank: bool,
+}
+
+impl Member {
+    /// Whether it responds, and has all that it had when it last replicated.
+    fn is_whole(&self) -> bool {
+        self.role != Role::Silent && self.age.is_intact() && !self.has_lost_writes
+    }
+}
+
+/// The master that a Sentinel monitors.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct Named {
+    /// Its index among the members, or `None` for an address that is none of theirs.
+    pub member: Option<usize>,
+    /// The epoch in which it was chosen.
+    pub epoch: u64,
+}
+
+/// The response of one Sentinel.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct SentinelReport {
+    /// Its master, if it has one.
+    pub named: Option<Named>,
+    /// Whether that server acts as a master, or a failover is in progress.
+    pub expects_master: bool,
+    /// What it remembers of the master's progress.
+    pub seen: Option<Age>,
+}
+
+/// The responses of all Sentinels, with `None` for a silent one.
+#[derive(Clone, Copy, Debug)]
+pub struct Sentinels<'a>(pub &'a [Option<SentinelReport>]);
+
+impl<'a> Sentinels<'a> {
+    fn reports(self) -> impl Iterator<Item = &'a SentinelReport> {
+        self.0.iter().flatten()
+    }
+
+    fn is_majority(self, count: usize) -> bool {
+        count > self.0.len() / 2
+    }
+
+    /// Whether a majority responds.
+    #[must_use]
+    pub fn has_quorum(self) -> bool {
+        self.is_majority(self.reports().count())
+    }
+
+    /// The master of the highest epoch, even if most have not heard of it yet. Within one epoch, the votes decide.
+    #[must_use]
+    pub fn named(self) -> Option<Named> {
+        let all = || self.reports().filter_map(|report| report.named);
+        all().max_by_key(|named| (named.epoch, all().filter(|other| other == named).count()))
+    }
+
+    /// The epoch in which a member is the master, if it is the newest choice and a majority names it.
+    #[must_use]
+    pub fn epoch_of(self, member: usize) -> Option<u64> {
+        let votes = self.reports().filter(|report| report.named.is_some_and(|it| it.member == Some(member)));
+        let named = self.named().filter(|named| named.member == Some(member))?;
+        self.is_majority(votes.count()).then_some(named.epoch)
+    }
+
+    /// Whether a majority remembers the master's progress, and a copy has all of it.
+    fn vouch_for(self, copy: Age) -> bool {
+        let seen = || self.reports().filter_map(|report| report.seen);
+        self.is_majority(seen().count()) && seen().all(|seen| covers(copy, seen))
+    }
+}
+
+/// All that a server's pod knows in one round.
+#[derive(Clone, Copy, Debug)]
+pub struct Survey<'a> {
+    /// The index of this pod's server.
+    pub me: usize,
+    /// All servers, by ordinal.
+    pub members: &'a [Member],
+    /// The Sentinels.
+    pub sentinels: Sentinels<'a>,
+    /// The member from which this server replicates, if the link is up.
+    pub follows: Option<usize>,
+    /// `servers.minReplicas`.
+    pub min_replicas: usize,
+    /// Whether the servers persist nothing.
+    pub is_cache: bool,
+    /// For how many seconds [`Survey::is_masterless`] has held.
+    pub masterless: u64,
+    /// How many seconds the last master gets to return, or the Sentinels to fail over.
+    pub patience: u64,
+    /// The members that an operator has given up.
+    pub given_up: &'a [usize],
+}
+
+/// What a server's pod does next.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Decision {
+    /// Ask again.
+    Wait,
+    /// Ask again, and show the command that gives up these members.
+    Await(Vec<usize>),
+    /// Replicate from a member.
+    Follow(usize),
+    /// Have a majority of the Sentinels name a member, and then make it the master.
+    Promote(Named),
+    /// The server has joined, and may serve.
+    Open,
+}
+
+impl Survey<'_> {
+    fn having(&self, test: impl Fn(&Member) -> bool) -> impl Iterator<Item = usize> {
+        let members = self.members.iter().enumerate();
+        members.filter_map(move |(index, member)| test(member).then_some(index))
+    }
+
+    fn role(&self, member: usize) -> Role {
+        self.members.get(member).map_or(Role::Silent, |it| it.role)
+    }
+
+    fn named(&self) -> Option<usize> {
+        self.sentinels.named()?.member
+    }
+
+    /// Whether a majority of the Sentinels responds, and nothing shows that the master which they name is running.
+    #[must_use]
+    pub fn is_masterless(&self) -> bool {
+        let named = self.named().map(|member| self.role(member));
+        // This pod may be the only one that cannot reach it.
+        let is_reached = self.sentinels.reports().any(|report| report.expects_master)
+            || self.members.iter().any(|it| matches!(it.role, Role::Live { is_linked: true, .. }));
+        self.sentinels.has_quorum()
+            && named != Some(Role::Master)
+            && !(is_reached && named == Some(Role::Silent))
+            && self.members.iter().all(|it| it.role != Role::Standby)
+    }
+
+    /// The next step of this pod.
+    #[must_use]
+    pub fn decide(&self) -> Decision {
+        let named = self.named();
+        if !self.sentinels.has_quorum() {
+            return Decision::Wait;
+        }
+        if self.role(self.me) == Role::Master {
+            return self.sentinels.epoch_of(self.me).map_or(Decision::Wait, |_| Decision::Open);
+        }
+        if self.follows.is_some() && self.follows == named {
+            return Decision::Open;
+        }
+        let masters: Vec<usize> = self.having(|it| it.role == Role::Master).collect();
+        match (named, masters.as_slice()) {
+            // Sentinels that have lost their memory find this master too.
+            (_, &[only]) if self.sentinels.named().is_none() => Decision::Follow(only),
+            _ if self.is_masterless() => self.elect(),
+            (Some(named), _) if masters.contains(&named) => Decision::Follow(named),
+            (Some(named), _) if self.members.iter().any(|it| matches!(it.role, Role::Live { is_linked: true, .. })) && named != self.me => {
+                Decision::Follow(named)
+            }
+            _ => Decision::Wait,
+        }
+    }
+
+    /// The responding member with the newest data.
+    #[must_use]
+    pub fn newest(&self) -> usize {
+        let (named, age) = (self.named(), |member: usize| self.members[member].age);
+        let present = || self.having(|it| it.role != Role::Silent);
+        if present().all(|member| age(member).position.is_some() || !age(member).is_intact()) {
+            let rank = |&member: &usize| {
+                let Age { time, position } = age(member);
+                (position.filter(|_| age(member).is_intact()), time.min(2), Some(member) == named, Reverse(member))
+            };
+            return present().max_by_key(rank).unwrap_or(self.me);
+        }
+        // Times are inexact, so the live replica with the highest offset, or else the last master, wins unless another is clearly newer.
+        let live = present().filter_map(|member| match self.role(member) {
+            Role::Live { offset, .. } => Some((offset, Reverse(member))),
+            _ => None,
+        });
+        let favorite = live.max().map(|(_, Reverse(member))| member).or(named);
+        let latest = present().max_by_key(|&member| (age(member).time, Reverse(member))).unwrap_or(self.me);
+        let is_close = |&member: &usize| age(member).is_intact() && age(member).time + TIME_SLACK >= age(latest).time;
+        present().find(|&member| Some(member) == favorite).filter(is_close).unwrap_or(latest)
+    }
+
+    fn elect(&self) -> Decision {
+        let (newest, named) = (self.newest(), self.named());
+        let is_isolated = self.role(newest) == Role::Isolated;
+        // An isolated server promotes itself. The Sentinels get their chance to promote any other, or to finish doing so.
+        let is_contested = !is_isolated
+            || self.sentinels.reports().any(|report| report.expects_master) && Some(newest) != named
+            || self.members.iter().any(|it| it.role == Role::Master);
+        if (is_isolated && newest != self.me) || (is_contested && self.masterless < self.patience) {
+            return Decision::Wait;
+        }
+        let absent: Vec<usize> = self.having(|it| it.role == Role::Silent && !it.is_blank).collect();
+        if !absent.is_empty() {
+            let has_master = named.is_some_and(|named| self.members[named].is_whole());
+            if self.masterless < if has_master { GRACE } else { self.patience } {
+                return Decision::Wait;
+            }
+            if !(self.is_cache || self.holds_everything(newest, has_master) || self.given_up == absent) {
+                return Decision::Await(absent);
+            }
+        }
+        let terms = self.members.iter().filter_map(|it| Some(it.age.position?.term.epoch));
+        let epoch = terms.chain(self.sentinels.named().map(|named| named.epoch)).max();
+        Decision::Promote(Named { member: Some(newest), epoch: epoch.unwrap_or(0) + 1 })
+    }
+
+    /// Whether the absent members can have no more than a failover would lose.
+    fn holds_everything(&self, newest: usize, has_master: bool) -> bool {
+        let named = self.named();
+        let unusable = self.having(|it| !it.is_blank && !it.is_whole());
+        // The master accepted a write only with `min_replicas` replicas, and one of any so many is here.
+        let has_replica = unusable.filter(|member| Some(*member) != named).count() < self.min_replicas;
+        let Member { role, age, .. } = self.members[newest];
+        named.is_some() && age.is_intact() && self.sentinels.vouch_for(age) && (has_master || has_replica || role != Role::Isolated)
+    }
+
+    /// Whether a former master stays down for now, so that the Sentinels promote a replica that has the writes which its disk lacks.
+    #[must_use]
+    pub fn stands_back(&self) -> bool {
+        let own = self.members[self.me].age.position;
+        let is_heir = |it: &Member| matches!(it.role, Role::Live { .. }) && it.age.position.is_none_or(|its| Some(its) >= own);
+        self.sentinels.has_quorum() && self.named() == Some(self.me) && self.members.iter().any(is_heir)
+    }
+}
+
+/// The next step of a replica that is about to stop.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Departure {
+    /// Pause the master's writes for a moment, and note its offset.
+    PauseMaster,
+    /// Wait for that offset.
+    CatchUp,
+    /// Disconnect from the master.
+    Detach,
+}
+
+/// A replica leaves during a pause, with every acknowledged write. If it was the last one, the master then accepts no more, so the
+/// replicas may later start without the master. `paused_at` is the master's offset while the pause lasts.
+#[must_use]
+pub fn departure(offset: u64, paused_at: Option<u64>, seconds: u64) -> Departure {
+    match paused_at {
+        _ if seconds >= DEPARTURE => Departure::Detach,
+        None => Departure::PauseMaster,
+        Some(end) if offset < end => Departure::CatchUp,
+        Some(_) => Departure::Detach,
+    }
+}

@@ -1,0 +1,325 @@
+//! The record of how new a volume's data is.
+//!
+//! A replication offset orders copies only within one replication ID, and a server forgets both when it restarts. Each master therefore
+//! numbers its ID with a [`Term`] that is higher than any before it, replicas copy that number, and all record it with their offset.
+
+use serde::{Deserialize, Serialize};
+
+/// The marker file.
+pub const FILE: &str = "midships-history";
+
+/// The longest time between two records, in seconds. A change of the data is recorded at once.
+pub const PERIOD: u64 = 5;
+
+/// The time of a volume that was salvaged, to which any other copy is preferred.
+pub const SALVAGED: u64 = 1;
+
+/// The place of one replication ID among those of a group.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
+pub struct Term {
+    /// The configuration epoch in which the Sentinels, or the cluster, chose the master.
+    pub epoch: u64,
+    /// Counts the IDs within that epoch.
+    pub run: u64,
+}
+
+/// How far a copy reaches.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
+pub struct Position {
+    /// The term of the replication ID.
+    pub term: Term,
+    /// The replication offset.
+    pub offset: u64,
+}
+
+/// How new a copy is.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Age {
+    /// Until when it had the newest data, in Unix seconds: 0 without data, or [`SALVAGED`]. It counts only where a position is missing.
+    pub time: u64,
+    /// Missing on a volume of chart 0.7 or older, and on a replica of such a master.
+    pub position: Option<Position>,
+}
+
+impl Age {
+    /// Whether the copy has data that was not salvaged.
+    #[must_use]
+    pub const fn is_intact(&self) -> bool {
+        self.time > SALVAGED
+    }
+}
+
+/// A replication ID with its term.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Lineage {
+    /// The first 64 bits of the ID.
+    pub id: u64,
+    /// Its place.
+    pub term: Term,
+    /// Whether the epoch is the master's own. Until then, the term is a lower bound.
+    pub is_confirmed: bool,
+}
+
+/// The end of an AOF.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct AofEnd {
+    /// The sequence number of the last increment, or 0 for a single file.
+    pub sequence: u64,
+    /// The size of all files.
+    pub bytes: u64,
+}
+
+/// The replication state in the header of an RDB file.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct SnapshotHeader {
+    /// As [`Lineage::id`].
+    pub id: u64,
+    /// The offset at which the save began.
+    pub offset: u64,
+}
+
+/// What a running server's volume holds.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Stored {
+    /// All that the server has, with the end of its AOF if that is known.
+    Everything(Option<AofEnd>),
+    /// Its last snapshot.
+    Snapshot(Option<SnapshotHeader>),
+    /// The data from before a full sync, until the AOF is rewritten.
+    Older,
+}
+
+/// What a running server is to its group.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Standing {
+    /// A master, with the epoch in which it was chosen if that is known.
+    Master {
+        /// Whether it has the replicas that a write needs.
+        accepts_writes: bool,
+        /// The epoch.
+        epoch: Option<u64>,
+    },
+    /// A replica in sync, with the lineage that its master's pod reports.
+    Replica(Option<Lineage>),
+    /// A replica in sync with a master of chart 0.7 or older, which has no terms.
+    ReplicaOfOlderChart,
+}
+
+/// One observation of a master or of a replica in sync.
+#[derive(Clone, Copy, Debug)]
+pub struct Observation {
+    /// The server's clock, in Unix seconds.
+    pub time: u64,
+    /// As [`Lineage::id`].
+    pub id: u64,
+    /// The replication offset.
+    pub offset: u64,
+    /// Its role.
+    pub standing: Standing,
+    /// Its volume.
+    pub stored: Stored,
+}
+
+/// The data files of a server that is about to start.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum DataAtStart {
+    /// The server will start empty.
+    None,
+    /// An AOF.
+    Aof {
+        /// When it was last written, in Unix seconds.
+        written: u64,
+        /// Its end.
+        end: AofEnd,
+    },
+    /// Only an RDB file.
+    Snapshot {
+        /// When it was written.
+        written: u64,
+        /// Its header.
+        header: Option<SnapshotHeader>,
+    },
+}
+
+/// The content of [`FILE`].
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct History {
+    /// How new the data on the volume is.
+    pub age: Age,
+    /// The lineage that the server last had. With snapshots, it can be later than that of `age`.
+    pub lineage: Option<Lineage>,
+    /// The end of the AOF at the recorded position.
+    pub aof: Option<AofEnd>,
+    /// The position that the server had in memory, if that is beyond its last snapshot.
+    pub unsaved: Option<Position>,
+    /// Whether the server was a master. `None` if nothing was recorded.
+    pub was_master: Option<bool>,
+}
+
+impl History {
+    /// Reads the file. Its first line is the time and, in a cluster, the role. The charts up to 0.7 write and read only that line.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        let mut lines = text.lines();
+        let mut words = lines.next()?.split(' ');
+        let time = words.next()?.parse().ok()?;
+        let mut history: Self = lines.next().and_then(|line| serde_json::from_str(line).ok()).unwrap_or_default();
+        history.age.time = time;
+        history.was_master = words.next().map(|role| role == "master").or(history.was_master);
+        Some(history)
+    }
+
+    /// The text of the file.
+    #[must_use]
+    pub fn text(&self, is_cluster: bool) -> String {
+        let role = match self.was_master.filter(|_| is_cluster) {
+            Some(true) => " master",
+            Some(false) => " replica",
+            None => "",
+        };
+        format!("{}{role}\n{}\n", self.age.time, serde_json::json!(self))
+    }
+
+    /// Whether the term of this replication ID still has to be asked for.
+    #[must_use]
+    pub fn lacks_term(&self, id: u64) -> bool {
+        !self.lineage.is_some_and(|lineage| lineage.id == id && lineage.is_confirmed)
+    }
+
+    /// The position of an offset, if its ID is the recorded one.
+    #[must_use]
+    pub fn position_of(&self, id: u64, offset: u64) -> Option<Position> {
+        let lineage = self.lineage.filter(|lineage| lineage.id == id)?;
+        Some(Position { term: lineage.term, offset })
+    }
+
+    /// The highest term that this volume has been part of.
+    #[must_use]
+    pub fn last_term(&self) -> Term {
+        let terms = [self.lineage.map(|it| it.term), self.age.position.map(|it| it.term)];
+        terms.into_iter().flatten().max().unwrap_or_default()
+    }
+
+    /// Makes the next term of a cluster's master follow those of its replicas, which can be later than a restored volume's.
+    pub fn follow_terms(&mut self, replicas: impl Iterator<Item = Self>) {
+        if let Some(term) = replicas.map(|it| it.last_term()).max().filter(|term| *term > self.last_term()) {
+            self.lineage = Some(Lineage { id: 0, term, is_confirmed: false });
+        }
+    }
+
+    /// The age of a running server's memory, given its replication ID and offset.
+    #[must_use]
+    pub fn live_age(&self, id: u64, offset: u64, time: u64) -> Age {
+        Age { time, position: self.position_of(id, offset).max(self.age.position) }
+    }
+
+    /// The record after an observation.
+    #[must_use]
+    pub fn after(mut self, seen: &Observation) -> Self {
+        if let Stored::Snapshot(header) = seen.stored {
+            // The snapshot may be from before the ID changed.
+            self.include(header);
+        }
+        let mut has_newest = true;
+        match seen.standing {
+            Standing::Master { accepts_writes, epoch } => {
+                self.lineage = Some(self.lineage_of_master(seen.id, epoch));
+                // A master that is cut off must not look newer than its successor.
+                has_newest = accepts_writes;
+            }
+            Standing::Replica(lineage) => self.lineage = lineage.filter(|it| it.id == seen.id).or(self.lineage),
+            Standing::ReplicaOfOlderChart => (self.lineage, self.age.position) = (None, None),
+        }
+        self.was_master = Some(matches!(seen.standing, Standing::Master { .. }));
+        match seen.stored {
+            Stored::Everything(end) => {
+                if let Some(position) = self.position_of(seen.id, seen.offset) {
+                    (self.age.position, self.aof, self.unsaved) = (Some(position), end, None);
+                }
+            }
+            Stored::Snapshot(header) => {
+                self.unsaved = self.position_of(seen.id, seen.offset).or(self.unsaved);
+                self.include(header);
+            }
+            Stored::Older => has_newest = false,
+        }
+        if has_newest {
+            self.age.time = seen.time;
+        } else if self.age.position.is_some() {
+            self.age.time = self.age.time.max(SALVAGED + 1);
+        }
+        self
+    }
+
+    fn lineage_of_master(&self, id: u64, epoch: Option<u64>) -> Lineage {
+        let last = self.last_term();
+        let term = match self.lineage {
+            Some(known) if known.id == id && known.is_confirmed => return known,
+            Some(known) if known.id == id => known.term,
+            _ => Term { run: last.run + 1, ..last },
+        };
+        // Sentinels that have lost their volumes count from 0 again, which must not lower the term.
+        let chosen = Term { epoch: epoch.unwrap_or(0), run: 0 };
+        Lineage { id, term: term.max(chosen), is_confirmed: epoch.is_some() }
+    }
+
+    fn include(&mut self, header: Option<SnapshotHeader>) {
+        let saved = header.and_then(|header| self.position_of(header.id, header.offset));
+        (self.age.position, self.aof) = (self.age.position.max(saved), None);
+        self.unsaved = self.unsaved.filter(|unsaved| Some(*unsaved) > self.age.position);
+    }
+
+    /// What the files of a stopped server hold. The result must be written back before the server touches them: a server that only
+    /// waits still saves its old data, which would look new at the next start.
+    #[must_use]
+    pub fn at_start(recorded: Option<Self>, data: DataAtStart) -> Self {
+        let mut history = recorded.unwrap_or_default();
+        let time = recorded.map(|it| it.age.time);
+        match data {
+            DataAtStart::None => return Self::default(),
+            DataAtStart::Aof { written, end } => {
+                history.age.time = time.unwrap_or(written);
+                // The AOF and the replication stream have the same writes. After a power loss, the AOF can be shorter than recorded.
+                if let (Some(position), Some(then)) = (&mut history.age.position, history.aof.take())
+                    && then.sequence == end.sequence
+                {
+                    position.offset = (position.offset + end.bytes).saturating_sub(then.bytes);
+                }
+            }
+            DataAtStart::Snapshot { written, header } => {
+                history.age.time = time.map_or(written, |time| time.min(written));
+                history.include(header);
+            }
+        }
+        history
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_line_is_what_older_charts_write_and_read() {
+        let position = Some(Position { term: Term { epoch: 3, run: 1 }, offset: 99 });
+        let history = History { age: Age { time: 1_700_000_000, position }, was_master: Some(false), ..History::default() };
+        for (is_cluster, first) in [(false, "1700000000"), (true, "1700000000 replica")] {
+            let text = history.text(is_cluster);
+            assert_eq!(text.lines().next(), Some(first));
+            assert_eq!(History::parse(&text), Some(history));
+            let old = History::parse(&format!("{first}\n")).unwrap();
+            assert_eq!(old.age, Age { position: None, ..history.age });
+            assert_eq!(old.was_master, is_cluster.then_some(false));
+        }
+    }
+
+    #[test]
+    fn an_empty_or_damaged_record_is_unknown() {
+        for text in ["", "\n", "\0\0\0", "-1\n", "soon\n"] {
+            assert_eq!(History::parse(text), None, "{text:?}");
+        }
+        assert_eq!(History::parse("7\n{\"age\":{\"ti").unwrap().age, Age { time: 7, position: None });
+    }
+}
