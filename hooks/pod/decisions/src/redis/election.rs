@@ -6,7 +6,7 @@
 use std::cmp::Reverse;
 
 use super::history::Age;
-use super::witness::{TIME_SLACK, covers};
+use super::witness::{Sighting, TIME_SLACK, covers};
 
 /// How many seconds a master that has returned waits for replicas, whose disks can have the last second that its own lacks.
 const GRACE: u64 = 3;
@@ -71,7 +71,7 @@ pub struct SentinelReport {
     /// Whether that server acts as a master, or a failover is in progress.
     pub expects_master: bool,
     /// What it remembers of the master's progress.
-    pub seen: Option<Age>,
+    pub seen: Option<Sighting>,
 }
 
 /// The responses of all Sentinels, with `None` for a silent one.
@@ -108,10 +108,18 @@ impl<'a> Sentinels<'a> {
         self.is_majority(votes.count()).then_some(named.epoch)
     }
 
+    /// The highest epoch in which any Sentinel names a member, or 0. A master that has missed its predecessor's term must outrank it
+    /// even without a majority.
+    #[must_use]
+    pub fn least_epoch_of(self, member: usize) -> u64 {
+        let own = self.reports().filter_map(|report| report.named).filter(|named| named.member == Some(member));
+        own.map(|named| named.epoch).max().unwrap_or(0)
+    }
+
     /// Whether a majority remembers the master's progress, and a copy has all of it.
     fn vouch_for(self, copy: Age) -> bool {
         let seen = || self.reports().filter_map(|report| report.seen);
-        self.is_majority(seen().count()) && seen().all(|seen| covers(copy, seen))
+        self.is_majority(seen().count()) && seen().all(|seen| covers(copy, seen.age))
     }
 }
 
@@ -257,7 +265,9 @@ impl Survey<'_> {
     /// Whether the absent members can have no more than a failover would lose.
     fn holds_everything(&self, newest: usize, has_master: bool) -> bool {
         let named = self.named();
-        let unusable = self.having(|it| !it.is_blank && !it.is_whole());
+        let is_restored = |member, age| self.sentinels.reports().filter_map(|it| it.seen).any(|seen| seen.exposes(member, age));
+        let members = self.members.iter().enumerate();
+        let unusable = members.filter_map(|(index, it)| (!it.is_blank && (!it.is_whole() || is_restored(index, it.age))).then_some(index));
         // The master accepted a write only with `min_replicas` replicas, and one of any so many is here.
         let has_replica = unusable.filter(|member| Some(*member) != named).count() < self.min_replicas;
         let Member { role, age, .. } = self.members[newest];

@@ -19,7 +19,7 @@ pub const SALVAGED: u64 = 1;
 pub struct Term {
     /// The configuration epoch in which the Sentinels, or the cluster, chose the master.
     pub epoch: u64,
-    /// Counts the IDs within that epoch.
+    /// Orders the IDs within that epoch.
     pub run: u64,
 }
 
@@ -93,12 +93,14 @@ pub enum Stored {
 /// What a running server is to its group.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Standing {
-    /// A master, with the epoch in which it was chosen if that is known.
+    /// A master.
     Master {
         /// Whether it has the replicas that a write needs.
         accepts_writes: bool,
-        /// The epoch.
-        epoch: Option<u64>,
+        /// The highest epoch in which anyone is known to have chosen it.
+        epoch: u64,
+        /// Whether that is certainly its newest.
+        is_confirmed: bool,
     },
     /// A replica in sync, with the lineage that its master's pod reports.
     Replica(Option<Lineage>),
@@ -224,8 +226,8 @@ impl History {
         }
         let mut has_newest = true;
         match seen.standing {
-            Standing::Master { accepts_writes, epoch } => {
-                self.lineage = Some(self.lineage_of_master(seen.id, epoch));
+            Standing::Master { accepts_writes, epoch, is_confirmed } => {
+                self.lineage = Some(self.lineage_of_master(seen, epoch, is_confirmed));
                 // A master that is cut off must not look newer than its successor.
                 has_newest = accepts_writes;
             }
@@ -253,16 +255,17 @@ impl History {
         self
     }
 
-    fn lineage_of_master(&self, id: u64, epoch: Option<u64>) -> Lineage {
-        let last = self.last_term();
+    fn lineage_of_master(&self, seen: &Observation, epoch: u64, is_confirmed: bool) -> Lineage {
+        let (id, last) = (seen.id, self.last_term());
         let term = match self.lineage {
             Some(known) if known.id == id && known.is_confirmed => return known,
             Some(known) if known.id == id => known.term,
-            _ => Term { run: last.run + 1, ..last },
+            // A restored volume has forgotten some runs, and must not repeat their numbers.
+            _ => Term { run: seen.time.max(last.run + 1), ..last },
         };
         // Sentinels that have lost their volumes count from 0 again, which must not lower the term.
-        let chosen = Term { epoch: epoch.unwrap_or(0), run: 0 };
-        Lineage { id, term: term.max(chosen), is_confirmed: epoch.is_some() }
+        let chosen = Term { epoch, run: term.run };
+        Lineage { id, term: term.max(chosen), is_confirmed }
     }
 
     fn include(&mut self, header: Option<SnapshotHeader>) {

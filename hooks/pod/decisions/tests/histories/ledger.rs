@@ -6,6 +6,8 @@ use crate::server::{Server, Writes};
 const BLIND: u64 = 11;
 /// How many seconds of writes before an accident may have reached neither a replica nor the history.
 const IN_FLIGHT: u64 = 2;
+/// How many seconds of the writes that have arrived a power loss can drop from an AOF.
+const UNSYNCED: u64 = 2;
 
 #[derive(Debug, Default)]
 pub(crate) struct Ledger {
@@ -28,10 +30,18 @@ impl Ledger {
         write
     }
 
-    /// A kill, a power loss or a partition.
+    /// A kill or a partition.
     pub(crate) fn accident(&mut self, now: u64) {
+        self.excuse_recent(now, IN_FLIGHT);
+    }
+
+    pub(crate) fn power_loss(&mut self, now: u64) {
+        self.excuse_recent(now, IN_FLIGHT + UNSYNCED);
+    }
+
+    fn excuse_recent(&mut self, now: u64, seconds: u64) {
         self.last_accident = Some(now);
-        for (index, _) in self.times.iter().enumerate().rev().take_while(|(_, then)| **then + IN_FLIGHT >= now) {
+        for (index, _) in self.times.iter().enumerate().rev().take_while(|(_, then)| **then + seconds >= now) {
             self.excused |= 1 << index;
         }
     }

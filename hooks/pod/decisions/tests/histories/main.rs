@@ -23,12 +23,15 @@ fn note(event: fmt::Arguments<'_>) {
 fn run(default: u64, history: fn(u64) -> Result<(), String>) {
     let number = |name| std::env::var(name).ok().map(|text| text.parse::<u64>().unwrap());
     let first = number("MIDSHIPS_FIRST_SEED").unwrap_or(0);
-    for seed in first..first + number("MIDSHIPS_HISTORIES").unwrap_or(default) {
-        if let Err(violation) = history(seed) {
-            TRACE.set(Some(Vec::new()));
-            drop(history(seed));
-            panic!("seed {seed}:\n{}\n{violation}", TRACE.take().unwrap().join("\n"));
-        }
+    let seeds = first..first + number("MIDSHIPS_HISTORIES").unwrap_or(default);
+    let failed: Vec<u64> = seeds.filter(|seed| history(*seed).is_err()).take(20).collect();
+    let traces = failed.iter().map(|seed| {
+        TRACE.set(Some(Vec::new()));
+        let violation = history(*seed).unwrap_err();
+        (TRACE.take().unwrap(), seed, violation)
+    });
+    if let Some((trace, seed, violation)) = traces.min_by_key(|(trace, ..)| trace.len()) {
+        panic!("seeds {failed:?} fail. The shortest is {seed}:\n{}\n{violation}", trace.join("\n"));
     }
 }
 

@@ -4,7 +4,7 @@ use fastrand::Rng;
 use midships_pod_decisions::marker;
 use midships_pod_decisions::redis::election::{Decision, Departure, Member, Named, Role, SentinelReport, Sentinels, Survey, departure};
 use midships_pod_decisions::redis::history::{Age, History, Standing};
-use midships_pod_decisions::redis::witness::{self, MasterProgress, Witness};
+use midships_pod_decisions::redis::witness::{self, MasterProgress, Sighting, Witness};
 
 use crate::disk::MarkerDisk;
 use crate::ledger::Ledger;
@@ -25,7 +25,7 @@ struct Sentinel {
     /// For how many seconds it has missed its master.
     missed: u64,
     witness: Witness,
-    seen: MarkerDisk<Age>,
+    seen: MarkerDisk<Sighting>,
 }
 
 /// What a server's pod knows beside its server.
@@ -73,10 +73,13 @@ impl World {
         named?.member.filter(|&member| self.process(member, side).is_some_and(|it| it.is_master))
     }
 
+    fn good_replicas(&self, master: usize) -> impl Iterator<Item = usize> {
+        let is_good = move |it: Process| it.upstream == Some(master) && it.is_linked && it.contact + MAX_LAG >= self.now;
+        (0..self.servers.len()).filter(move |replica| self.servers[*replica].process.is_some_and(is_good))
+    }
+
     fn accepts_writes(&self, master: usize) -> bool {
-        let is_good = |it: &Process| it.upstream == Some(master) && it.is_linked && it.contact + MAX_LAG >= self.now;
-        let good = self.servers.iter().filter_map(|it| it.process).filter(is_good).count();
-        good >= self.min_replicas && self.servers[master].process.is_some_and(|it| it.is_master && it.has_joined)
+        self.good_replicas(master).count() >= self.min_replicas && self.servers[master].process.is_some_and(|it| it.is_master && it.has_joined)
     }
 
     fn reports(&mut self, side: bool) -> [Option<SentinelReport>; 3] {
@@ -116,7 +119,9 @@ impl World {
                 (self.last_writable, self.pods[master].current) = (self.now, self.now);
             }
             if accepts && self.random.u8(..100) < self.write_chance {
-                let is_replaced = newest.is_some_and(|it| it.member != Some(master));
+                // Any failover loses the writes of a master that most Sentinels cannot reach.
+                let is_in_minority = self.sentinels.iter().filter(|it| it.side == self.pods[master].side).count() < 2;
+                let is_replaced = is_in_minority || newest.is_some_and(|it| it.member != Some(master));
                 process.writes |= self.ledger.write(self.now, is_replaced || (is_cut_off && self.min_replicas == 0));
                 process.offset += WRITE_BYTES;
             }
@@ -146,10 +151,11 @@ impl World {
         let (side, lacks_term) = (self.pods[me].side, process.history.lacks_term(process.id));
         let standing = match process.upstream {
             Some(master) => Standing::Replica(self.servers[master].lineage().filter(|_| lacks_term && self.pods[master].side == side)),
-            None => Standing::Master {
-                accepts_writes: self.accepts_writes(me),
-                epoch: if lacks_term { Sentinels(&self.reports(side)).epoch_of(me) } else { None },
-            },
+            None => {
+                let reports = if lacks_term { self.reports(side) } else { [None; 3] };
+                let (epoch, is_confirmed) = (Sentinels(&reports).least_epoch_of(me), Sentinels(&reports).epoch_of(me).is_some());
+                Standing::Master { accepts_writes: self.accepts_writes(me), epoch, is_confirmed }
+            }
         };
         if !self.servers[me].record(standing, self.now, is_forced) {
             self.cut_power(me);
@@ -178,9 +184,11 @@ impl World {
             }
             if (self.now + index as u64).is_multiple_of(5) {
                 let position = self.servers[master].age().position.filter(|_| self.accepts_writes(master));
+                let in_sync = self.good_replicas(master).map(|replica| 1 << replica).sum();
+                let witness = &mut self.sentinels[index].witness;
+                witness.see(self.now, position.map_or(MasterProgress::Unchanged, |it| MasterProgress::Writable(it, in_sync)));
+                let seen = Sighting { age: Age { time: EPOCH + self.now, position: witness.position }, holders: witness.holders };
                 let sentinel = &mut self.sentinels[index];
-                sentinel.witness.see(self.now, position.map_or(MasterProgress::Unchanged, MasterProgress::Writable));
-                let seen = Age { time: EPOCH + self.now, position: sentinel.witness.position };
                 marker::write(&mut sentinel.seen, witness::FILE, &seen).unwrap();
             }
         } else if let Some(named) = named.filter(|_| agreeing > 1 && sentinel.missed > DOWN_AFTER) {
@@ -278,7 +286,7 @@ impl World {
 
     /// The liveness invariant: consent is not asked for if the last master is here, or all its replicas and one that was in sync.
     fn check_wait(&self, survey: &Survey<'_>) -> Result<(), String> {
-        let witnesses = survey.sentinels.0.iter().flatten().filter(|it| it.seen.is_some_and(|it| it.position.is_some())).count();
+        let witnesses = survey.sentinels.0.iter().flatten().filter(|it| it.seen.is_some_and(|it| it.age.position.is_some())).count();
         let Some(named) = survey.sentinels.named().and_then(|it| it.member) else {
             return Ok(());
         };
@@ -371,6 +379,7 @@ impl World {
     fn cut_power(&mut self, member: usize) {
         self.kill(member);
         note(format_args!("   by a power loss"));
+        self.ledger.power_loss(self.now);
         self.servers[member].volume.lose_power(&mut self.random);
     }
 
@@ -380,7 +389,7 @@ impl World {
             note(format_args!("{}: Sentinel {index} up: {is_up}", self.now));
             sentinel.seen.lose_power(&mut self.random);
             (sentinel.is_up, sentinel.missed) = (is_up, DOWN_AFTER);
-            sentinel.witness = Witness::new(sentinel.seen.read().and_then(|it| it.position));
+            sentinel.witness = Witness::new(sentinel.seen.read().unwrap_or_default());
         }
     }
 

@@ -121,7 +121,7 @@ impl World {
     }
 
     fn record(&mut self, is_forced: bool) {
-        let master = Standing::Master { accepts_writes: true, epoch: Some(self.epoch) };
+        let master = Standing::Master { accepts_writes: true, epoch: self.epoch, is_confirmed: true };
         self.servers[self.master].record(master, self.now, is_forced);
         let lineage = self.servers[self.master].lineage();
         for server in self.servers.iter_mut().filter(|it| it.process.is_some_and(|it| it.is_linked)) {
@@ -146,6 +146,7 @@ impl World {
         }
         (self.servers[me].process, self.preparing[me]) = (None, None);
         if how == 2 {
+            self.ledger.power_loss(self.now);
             self.servers[me].volume.lose_power(&mut self.random);
         }
     }
