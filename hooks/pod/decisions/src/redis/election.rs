@@ -5,7 +5,7 @@
 
 use std::cmp::Reverse;
 
-use super::history::Age;
+use super::history::{Age, Term};
 use super::witness::{Sighting, TIME_SLACK, covers};
 
 /// How many seconds a master that has returned waits for replicas, whose disks can have the last second that its own lacks.
@@ -41,6 +41,8 @@ pub struct Member {
     pub role: Role,
     /// How new its data is.
     pub age: Age,
+    /// The term in which it last ran, if it was the master then.
+    pub led: Option<Term>,
     /// Whether it has restarted without writes that it had only in memory.
     pub has_lost_writes: bool,
     /// Whether a Job has found that its volume is new.
@@ -106,6 +108,14 @@ impl<'a> Sentinels<'a> {
         let votes = self.reports().filter(|report| report.named.is_some_and(|it| it.member == Some(member)));
         let named = self.named().filter(|named| named.member == Some(member))?;
         self.is_majority(votes.count()).then_some(named.epoch)
+    }
+
+    /// The master that a Sentinel must be given, because a majority has chosen another in its epoch. Sentinels that have lost their
+    /// volumes repeat epochs, and none revises its choice within one.
+    #[must_use]
+    pub fn correction_of(self, own: Named) -> Option<Named> {
+        let named = self.named().filter(|named| named.epoch == own.epoch && *named != own)?;
+        self.epoch_of(named.member?).map(|_| named)
     }
 
     /// The highest epoch in which any Sentinel names a member, or 0. A master that has missed its predecessor's term must outrank it
@@ -214,10 +224,23 @@ impl Survey<'_> {
         }
     }
 
+    /// A member's age. The last master may never have learned its epoch, but the Sentinels know it. It also holds for that master's
+    /// replicas, which have the same term.
+    fn age(&self, member: usize) -> Age {
+        let mut age = self.members[member].age;
+        if let Some(Named { member: Some(master), epoch }) = self.sentinels.named()
+            && let (Some(own), Some(term)) = (&mut age.position, self.members[master].led)
+            && own.term == term
+        {
+            own.term.epoch = own.term.epoch.max(epoch);
+        }
+        age
+    }
+
     /// The responding member with the newest data.
     #[must_use]
     pub fn newest(&self) -> usize {
-        let (named, age) = (self.named(), |member: usize| self.members[member].age);
+        let (named, age) = (self.named(), |member: usize| self.age(member));
         let present = || self.having(|it| it.role != Role::Silent);
         if present().all(|member| age(member).position.is_some() || !age(member).is_intact()) {
             let rank = |&member: &usize| {
@@ -259,7 +282,9 @@ impl Survey<'_> {
         }
         let terms = self.members.iter().filter_map(|it| Some(it.age.position?.term.epoch));
         let epoch = terms.chain(self.sentinels.named().map(|named| named.epoch)).max();
-        Decision::Promote(Named { member: Some(newest), epoch: epoch.unwrap_or(0) + 1 })
+        // Two pods that do not see each other can both decide. A Sentinel keeps the first choice of an epoch, so each member has its own.
+        let count = self.members.len() as u64;
+        Decision::Promote(Named { member: Some(newest), epoch: (epoch.unwrap_or(0) / count + 1) * count + newest as u64 })
     }
 
     /// Whether the absent members can have no more than a failover would lose.
@@ -271,7 +296,10 @@ impl Survey<'_> {
         // The master accepted a write only with `min_replicas` replicas, and one of any so many is here.
         let has_replica = unusable.filter(|member| Some(*member) != named).count() < self.min_replicas;
         let Member { role, age, .. } = self.members[newest];
-        named.is_some() && age.is_intact() && self.sentinels.vouch_for(age) && (has_master || has_replica || role != Role::Isolated)
+        // Promoting a running server loses no more than a failover, unless it has missed one.
+        let epoch = self.sentinels.named().map_or(0, |named| named.epoch);
+        let is_failover = role != Role::Isolated && self.age(newest).position.is_none_or(|it| it.term.epoch >= epoch);
+        named.is_some() && age.is_intact() && self.sentinels.vouch_for(age) && (has_master || has_replica || is_failover)
     }
 
     /// Whether a former master stays down for now, so that the Sentinels promote a replica that has the writes which its disk lacks.

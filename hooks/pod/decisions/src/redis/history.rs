@@ -197,6 +197,12 @@ impl History {
         Some(Position { term: lineage.term, offset })
     }
 
+    /// The term in which the server last ran, if it was the master then.
+    #[must_use]
+    pub fn led(&self) -> Option<Term> {
+        Some(self.lineage.filter(|_| self.was_master == Some(true))?.term)
+    }
+
     /// The highest term that this volume has been part of.
     #[must_use]
     pub fn last_term(&self) -> Term {
@@ -264,8 +270,9 @@ impl History {
             _ => Term { run: seen.time.max(last.run + 1), ..last },
         };
         // Sentinels that have lost their volumes count from 0 again, which must not lower the term.
-        let chosen = Term { epoch, run: term.run };
-        Lineage { id, term: term.max(chosen), is_confirmed }
+        // Each epoch has one master, so runs are never compared across clocks.
+        let term = if epoch > term.epoch { Term { epoch, run: seen.time } } else { term };
+        Lineage { id, term, is_confirmed }
     }
 
     fn include(&mut self, header: Option<SnapshotHeader>) {
@@ -294,6 +301,10 @@ impl History {
             DataAtStart::Snapshot { written, header } => {
                 history.age.time = time.map_or(written, |time| time.min(written));
                 history.include(header);
+                // A snapshot right after a promotion has an ID that is not recorded yet, but continues the offsets.
+                if let (Some(position), Some(header)) = (&mut history.age.position, header) {
+                    position.offset = position.offset.max(header.offset);
+                }
             }
         }
         history

@@ -102,7 +102,8 @@ impl World {
             };
             let age = if role == Role::Silent { Age::default() } else { world.servers[index].age() };
             let has_lost_writes = role == Role::Isolated && world.servers[index].process.is_some_and(|it| it.history.unsaved.is_some());
-            Member { role, age, has_lost_writes, is_blank: false }
+            let led = world.servers[index].process.filter(|_| role != Role::Silent).and_then(|it| it.history.led());
+            Member { role, age, led, has_lost_writes, is_blank: false }
         };
         (0..self.servers.len()).map(|index| member(self, index)).collect()
     }
@@ -171,8 +172,10 @@ impl World {
         let found = (masters.len() == 1).then(|| Named { member: Some(masters[0]), epoch: 0 });
         let own = self.sentinels[index].named;
         let named = if heard.map(|it| it.epoch) > own.map(|it| it.epoch) { heard } else { own.or(found) };
-        let master = self.master(named, side);
         let agreeing = peers().filter(|it| it.named == named && it.missed >= DOWN_AFTER).count();
+        let is_lost = self.sentinels[index].missed > DOWN_AFTER;
+        let named = named.filter(|_| is_lost).and_then(|own| Sentinels(&self.reports(side)).correction_of(own)).or(named);
+        let master = self.master(named, side);
         let sentinel = &mut self.sentinels[index];
         sentinel.missed = if master.is_some() || named != own { 0 } else { sentinel.missed + 1 };
         sentinel.named = named;
@@ -200,7 +203,10 @@ impl World {
     }
 
     fn fail_over(&mut self, named: Named, side: bool, may_lose: bool) {
-        let is_candidate = |it: &Process| it.has_joined && !it.is_master && it.contact + 10 * DOWN_AFTER >= self.now;
+        // A handover excludes the replicas that are not in sync.
+        let is_candidate = |it: &Process| {
+            it.has_joined && !it.is_master && it.contact + 10 * DOWN_AFTER >= self.now && (may_lose || (it.is_linked && it.upstream == named.member))
+        };
         let others = (0..self.servers.len()).filter(|member| Some(*member) != named.member);
         let candidates = others.filter_map(|member| Some((self.process(member, side).filter(is_candidate)?.offset, member)));
         if let Some((_, heir)) = candidates.max() {
@@ -225,13 +231,15 @@ impl World {
     /// One round of a server's pod.
     fn decide(&mut self, me: usize) -> Result<(), String> {
         let (process, side, preparing) = (self.servers[me].process, self.pods[me].side, self.pods[me].preparing);
-        if preparing.is_none() && process.is_none_or(|it| it.has_joined && (it.is_master || it.is_linked)) {
+        // A Sentinel that has missed a failover can make the new master a replica again, so a replica also checks whom it follows.
+        let is_named = |master| self.sentinels.iter().any(|it| it.is_up && it.named.is_some_and(|it| it.member == master));
+        if preparing.is_none() && process.is_none_or(|it| it.has_joined && (it.is_master || (it.is_linked && is_named(it.upstream)))) {
             self.pods[me].masterless = 0;
             return Ok(());
         }
         let (mut members, reports, given_up) = (self.members(me), self.reports(side), self.pods[me].given_up.clone());
         if let Some((history, _)) = preparing {
-            members[me] = Member { role: Role::Isolated, age: history.age, has_lost_writes: false, is_blank: false };
+            members[me] = Member { role: Role::Isolated, age: history.age, led: history.led(), has_lost_writes: false, is_blank: false };
         }
         let survey = Survey {
             me,
@@ -367,7 +375,8 @@ impl World {
     }
 
     fn linked(&self, master: usize) -> bool {
-        (0..self.servers.len()).filter_map(|it| self.process(it, self.pods[master].side)).any(|it| it.has_joined && it.is_linked)
+        let mut reachable = (0..self.servers.len()).filter_map(|it| self.process(it, self.pods[master].side));
+        reachable.any(|it| it.has_joined && it.is_linked && it.upstream == Some(master))
     }
 
     fn kill(&mut self, member: usize) {
