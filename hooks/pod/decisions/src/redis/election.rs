@@ -231,6 +231,8 @@ impl Survey<'_> {
         if let Some(Named { member: Some(master), epoch }) = self.sentinels.named()
             && let (Some(own), Some(term)) = (&mut age.position, self.members[master].led)
             && own.term == term
+            // A restored volume may have led an earlier term.
+            && self.sentinels.reports().filter_map(|it| it.seen).all(|seen| covers(self.members[master].age, seen.age))
         {
             own.term.epoch = own.term.epoch.max(epoch);
         }
