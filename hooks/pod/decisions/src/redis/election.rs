@@ -105,7 +105,9 @@ impl<'a> Sentinels<'a> {
     /// The epoch in which a member is the master, if it is the newest choice and a majority names it.
     #[must_use]
     pub fn epoch_of(self, member: usize) -> Option<u64> {
-        let votes = self.reports().filter(|report| report.named.is_some_and(|it| it.member == Some(member)));
+        let votes = self
+            .reports()
+            .filter(|report| report.named.is_some_and(|it| it.member == Some(member)));
         let named = self.named().filter(|named| named.member == Some(member))?;
         self.is_majority(votes.count()).then_some(named.epoch)
     }
@@ -114,7 +116,9 @@ impl<'a> Sentinels<'a> {
     /// volumes repeat epochs, and none revises its choice within one.
     #[must_use]
     pub fn correction_of(self, own: Named) -> Option<Named> {
-        let named = self.named().filter(|named| named.epoch == own.epoch && *named != own)?;
+        let named = self
+            .named()
+            .filter(|named| named.epoch == own.epoch && *named != own)?;
         self.epoch_of(named.member?).map(|_| named)
     }
 
@@ -122,7 +126,10 @@ impl<'a> Sentinels<'a> {
     /// even without a majority.
     #[must_use]
     pub fn least_epoch_of(self, member: usize) -> u64 {
-        let own = self.reports().filter_map(|report| report.named).filter(|named| named.member == Some(member));
+        let own = self
+            .reports()
+            .filter_map(|report| report.named)
+            .filter(|named| named.member == Some(member));
         own.map(|named| named.epoch).max().unwrap_or(0)
     }
 
@@ -191,7 +198,15 @@ impl Survey<'_> {
         let named = self.named().map(|member| self.role(member));
         // This pod may be the only one that cannot reach it.
         let is_reached = self.sentinels.reports().any(|report| report.expects_master)
-            || self.members.iter().any(|it| matches!(it.role, Role::Live { is_linked: true, .. }));
+            || self.members.iter().any(|it| {
+                matches!(
+                    it.role,
+                    Role::Live {
+                        is_linked: true,
+                        ..
+                    }
+                )
+            });
         self.sentinels.has_quorum()
             && named != Some(Role::Master)
             && !(is_reached && named == Some(Role::Silent))
@@ -206,7 +221,10 @@ impl Survey<'_> {
             return Decision::Wait;
         }
         if self.role(self.me) == Role::Master {
-            return self.sentinels.epoch_of(self.me).map_or(Decision::Wait, |_| Decision::Open);
+            return self
+                .sentinels
+                .epoch_of(self.me)
+                .map_or(Decision::Wait, |_| Decision::Open);
         }
         if self.follows.is_some() && self.follows == named {
             return Decision::Open;
@@ -217,7 +235,17 @@ impl Survey<'_> {
             (_, &[only]) if self.sentinels.named().is_none() => Decision::Follow(only),
             _ if self.is_masterless() => self.elect(),
             (Some(named), _) if masters.contains(&named) => Decision::Follow(named),
-            (Some(named), _) if self.members.iter().any(|it| matches!(it.role, Role::Live { is_linked: true, .. })) && named != self.me => {
+            (Some(named), _)
+                if self.members.iter().any(|it| {
+                    matches!(
+                        it.role,
+                        Role::Live {
+                            is_linked: true,
+                            ..
+                        }
+                    )
+                }) && named != self.me =>
+            {
                 Decision::Follow(named)
             }
             _ => Decision::Wait,
@@ -247,7 +275,12 @@ impl Survey<'_> {
         if present().all(|member| age(member).position.is_some() || !age(member).is_intact()) {
             let rank = |&member: &usize| {
                 let Age { time, position } = age(member);
-                (position.filter(|_| age(member).is_intact()), time.min(2), Some(member) == named, Reverse(member))
+                (
+                    position.filter(|_| age(member).is_intact()),
+                    time.min(2),
+                    Some(member) == named,
+                    Reverse(member),
+                )
             };
             return present().max_by_key(rank).unwrap_or(self.me);
         }
@@ -257,9 +290,16 @@ impl Survey<'_> {
             _ => None,
         });
         let favorite = live.max().map(|(_, Reverse(member))| member).or(named);
-        let latest = present().max_by_key(|&member| (age(member).time, Reverse(member))).unwrap_or(self.me);
-        let is_close = |&member: &usize| age(member).is_intact() && age(member).time + TIME_SLACK >= age(latest).time;
-        present().find(|&member| Some(member) == favorite).filter(is_close).unwrap_or(latest)
+        let latest = present()
+            .max_by_key(|&member| (age(member).time, Reverse(member)))
+            .unwrap_or(self.me);
+        let is_close = |&member: &usize| {
+            age(member).is_intact() && age(member).time + TIME_SLACK >= age(latest).time
+        };
+        present()
+            .find(|&member| Some(member) == favorite)
+            .filter(is_close)
+            .unwrap_or(latest)
     }
 
     fn elect(&self) -> Decision {
@@ -267,49 +307,83 @@ impl Survey<'_> {
         let is_isolated = self.role(newest) == Role::Isolated;
         // An isolated server promotes itself. The Sentinels get their chance to promote any other, or to finish doing so.
         let is_contested = !is_isolated
-            || self.sentinels.reports().any(|report| report.expects_master) && Some(newest) != named
+            || self.sentinels.reports().any(|report| report.expects_master)
+                && Some(newest) != named
             || self.members.iter().any(|it| it.role == Role::Master);
         if (is_isolated && newest != self.me) || (is_contested && self.masterless < self.patience) {
             return Decision::Wait;
         }
-        let absent: Vec<usize> = self.having(|it| it.role == Role::Silent && !it.is_blank).collect();
+        let absent: Vec<usize> = self
+            .having(|it| it.role == Role::Silent && !it.is_blank)
+            .collect();
         if !absent.is_empty() {
             let has_master = named.is_some_and(|named| self.members[named].is_whole());
             if self.masterless < if has_master { GRACE } else { self.patience } {
                 return Decision::Wait;
             }
-            if !(self.is_cache || self.holds_everything(newest, has_master) || self.given_up == absent) {
+            if !(self.is_cache
+                || self.holds_everything(newest, has_master)
+                || self.given_up == absent)
+            {
                 return Decision::Await(absent);
             }
         }
-        let terms = self.members.iter().filter_map(|it| Some(it.age.position?.term.epoch));
-        let epoch = terms.chain(self.sentinels.named().map(|named| named.epoch)).max();
+        let terms = self
+            .members
+            .iter()
+            .filter_map(|it| Some(it.age.position?.term.epoch));
+        let epoch = terms
+            .chain(self.sentinels.named().map(|named| named.epoch))
+            .max();
         // Two pods that do not see each other can both decide. A Sentinel keeps the first choice of an epoch, so each member has its own.
         let count = self.members.len() as u64;
-        Decision::Promote(Named { member: Some(newest), epoch: (epoch.unwrap_or(0) / count + 1) * count + newest as u64 })
+        Decision::Promote(Named {
+            member: Some(newest),
+            epoch: (epoch.unwrap_or(0) / count + 1) * count + newest as u64,
+        })
     }
 
     /// Whether the absent members can have no more than a failover would lose.
     fn holds_everything(&self, newest: usize, has_master: bool) -> bool {
         let named = self.named();
-        let is_restored = |member, age| self.sentinels.reports().filter_map(|it| it.seen).any(|seen| seen.exposes(member, age));
+        let is_restored = |member, age| {
+            self.sentinels
+                .reports()
+                .filter_map(|it| it.seen)
+                .any(|seen| seen.exposes(member, age))
+        };
         let members = self.members.iter().enumerate();
-        let unusable = members.filter_map(|(index, it)| (!it.is_blank && (!it.is_whole() || is_restored(index, it.age))).then_some(index));
+        let unusable = members.filter_map(|(index, it)| {
+            (!it.is_blank && (!it.is_whole() || is_restored(index, it.age))).then_some(index)
+        });
         // The master accepted a write only with `min_replicas` replicas, and one of any so many is here.
-        let has_replica = unusable.filter(|member| Some(*member) != named).count() < self.min_replicas;
+        let has_replica =
+            unusable.filter(|member| Some(*member) != named).count() < self.min_replicas;
         let Member { role, age, .. } = self.members[newest];
         // Promoting a running server loses no more than a failover, unless it has missed one.
         let epoch = self.sentinels.named().map_or(0, |named| named.epoch);
-        let is_failover = role != Role::Isolated && self.age(newest).position.is_none_or(|it| it.term.epoch >= epoch);
-        named.is_some() && age.is_intact() && self.sentinels.vouch_for(age) && (has_master || has_replica || is_failover)
+        let is_failover = role != Role::Isolated
+            && self
+                .age(newest)
+                .position
+                .is_none_or(|it| it.term.epoch >= epoch);
+        named.is_some()
+            && age.is_intact()
+            && self.sentinels.vouch_for(age)
+            && (has_master || has_replica || is_failover)
     }
 
     /// Whether a former master stays down for now, so that the Sentinels promote a replica that has the writes which its disk lacks.
     #[must_use]
     pub fn stands_back(&self) -> bool {
         let own = self.members[self.me].age.position;
-        let is_heir = |it: &Member| matches!(it.role, Role::Live { .. }) && it.age.position.is_none_or(|its| Some(its) >= own);
-        self.sentinels.has_quorum() && self.named() == Some(self.me) && self.members.iter().any(is_heir)
+        let is_heir = |it: &Member| {
+            matches!(it.role, Role::Live { .. })
+                && it.age.position.is_none_or(|its| Some(its) >= own)
+        };
+        self.sentinels.has_quorum()
+            && self.named() == Some(self.me)
+            && self.members.iter().any(is_heir)
     }
 }
 

@@ -167,9 +167,15 @@ impl History {
         let mut lines = text.lines();
         let mut words = lines.next()?.split(' ');
         let time = words.next()?.parse().ok()?;
-        let mut history: Self = lines.next().and_then(|line| serde_json::from_str(line).ok()).unwrap_or_default();
+        let mut history: Self = lines
+            .next()
+            .and_then(|line| serde_json::from_str(line).ok())
+            .unwrap_or_default();
         history.age.time = time;
-        history.was_master = words.next().map(|role| role == "master").or(history.was_master);
+        history.was_master = words
+            .next()
+            .map(|role| role == "master")
+            .or(history.was_master);
         Some(history)
     }
 
@@ -187,14 +193,19 @@ impl History {
     /// Whether the term of this replication ID still has to be asked for.
     #[must_use]
     pub fn lacks_term(&self, id: u64) -> bool {
-        !self.lineage.is_some_and(|lineage| lineage.id == id && lineage.is_confirmed)
+        !self
+            .lineage
+            .is_some_and(|lineage| lineage.id == id && lineage.is_confirmed)
     }
 
     /// The position of an offset, if its ID is the recorded one.
     #[must_use]
     pub fn position_of(&self, id: u64, offset: u64) -> Option<Position> {
         let lineage = self.lineage.filter(|lineage| lineage.id == id)?;
-        Some(Position { term: lineage.term, offset })
+        Some(Position {
+            term: lineage.term,
+            offset,
+        })
     }
 
     /// The term in which the server last ran, if it was the master then.
@@ -206,21 +217,35 @@ impl History {
     /// The highest term that this volume has been part of.
     #[must_use]
     pub fn last_term(&self) -> Term {
-        let terms = [self.lineage.map(|it| it.term), self.age.position.map(|it| it.term)];
+        let terms = [
+            self.lineage.map(|it| it.term),
+            self.age.position.map(|it| it.term),
+        ];
         terms.into_iter().flatten().max().unwrap_or_default()
     }
 
     /// Makes the next term of a cluster's master follow those of its replicas, which can be later than a restored volume's.
     pub fn follow_terms(&mut self, replicas: impl Iterator<Item = Self>) {
-        if let Some(term) = replicas.map(|it| it.last_term()).max().filter(|term| *term > self.last_term()) {
-            self.lineage = Some(Lineage { id: 0, term, is_confirmed: false });
+        if let Some(term) = replicas
+            .map(|it| it.last_term())
+            .max()
+            .filter(|term| *term > self.last_term())
+        {
+            self.lineage = Some(Lineage {
+                id: 0,
+                term,
+                is_confirmed: false,
+            });
         }
     }
 
     /// The age of a running server's memory, given its replication ID and offset.
     #[must_use]
     pub fn live_age(&self, id: u64, offset: u64, time: u64) -> Age {
-        Age { time, position: self.position_of(id, offset).max(self.age.position) }
+        Age {
+            time,
+            position: self.position_of(id, offset).max(self.age.position),
+        }
     }
 
     /// The record after an observation.
@@ -232,12 +257,18 @@ impl History {
         }
         let mut has_newest = true;
         match seen.standing {
-            Standing::Master { accepts_writes, epoch, is_confirmed } => {
+            Standing::Master {
+                accepts_writes,
+                epoch,
+                is_confirmed,
+            } => {
                 self.lineage = Some(self.lineage_of_master(seen, epoch, is_confirmed));
                 // A master that is cut off must not look newer than its successor.
                 has_newest = accepts_writes;
             }
-            Standing::Replica(lineage) => self.lineage = lineage.filter(|it| it.id == seen.id).or(self.lineage),
+            Standing::Replica(lineage) => {
+                self.lineage = lineage.filter(|it| it.id == seen.id).or(self.lineage)
+            }
             Standing::ReplicaOfOlderChart => (self.lineage, self.age.position) = (None, None),
         }
         self.was_master = Some(matches!(seen.standing, Standing::Master { .. }));
@@ -267,18 +298,34 @@ impl History {
             Some(known) if known.id == id && known.is_confirmed => return known,
             Some(known) if known.id == id => known.term,
             // A restored volume has forgotten some runs, and must not repeat their numbers.
-            _ => Term { run: seen.time.max(last.run + 1), ..last },
+            _ => Term {
+                run: seen.time.max(last.run + 1),
+                ..last
+            },
         };
         // Sentinels that have lost their volumes count from 0 again, which must not lower the term.
         // Each epoch has one master, so runs are never compared across clocks.
-        let term = if epoch > term.epoch { Term { epoch, run: seen.time } } else { term };
-        Lineage { id, term, is_confirmed }
+        let term = if epoch > term.epoch {
+            Term {
+                epoch,
+                run: seen.time,
+            }
+        } else {
+            term
+        };
+        Lineage {
+            id,
+            term,
+            is_confirmed,
+        }
     }
 
     fn include(&mut self, header: Option<SnapshotHeader>) {
         let saved = header.and_then(|header| self.position_of(header.id, header.offset));
         (self.age.position, self.aof) = (self.age.position.max(saved), None);
-        self.unsaved = self.unsaved.filter(|unsaved| Some(*unsaved) > self.age.position);
+        self.unsaved = self
+            .unsaved
+            .filter(|unsaved| Some(*unsaved) > self.age.position);
     }
 
     /// What the files of a stopped server hold. The result must be written back before the server touches them: a server that only
@@ -292,7 +339,8 @@ impl History {
             DataAtStart::Aof { written, end } => {
                 history.age.time = time.unwrap_or(written);
                 // The AOF and the replication stream have the same writes. After a power loss, the AOF can be shorter than recorded.
-                if let (Some(position), Some(then)) = (&mut history.age.position, history.aof.take())
+                if let (Some(position), Some(then)) =
+                    (&mut history.age.position, history.aof.take())
                     && then.sequence == end.sequence
                 {
                     position.offset = (position.offset + end.bytes).saturating_sub(then.bytes);
@@ -317,14 +365,30 @@ mod tests {
 
     #[test]
     fn the_first_line_is_what_older_charts_write_and_read() {
-        let position = Some(Position { term: Term { epoch: 3, run: 1 }, offset: 99 });
-        let history = History { age: Age { time: 1_700_000_000, position }, was_master: Some(false), ..History::default() };
+        let position = Some(Position {
+            term: Term { epoch: 3, run: 1 },
+            offset: 99,
+        });
+        let history = History {
+            age: Age {
+                time: 1_700_000_000,
+                position,
+            },
+            was_master: Some(false),
+            ..History::default()
+        };
         for (is_cluster, first) in [(false, "1700000000"), (true, "1700000000 replica")] {
             let text = history.text(is_cluster);
             assert_eq!(text.lines().next(), Some(first));
             assert_eq!(History::parse(&text), Some(history));
             let old = History::parse(&format!("{first}\n")).unwrap();
-            assert_eq!(old.age, Age { position: None, ..history.age });
+            assert_eq!(
+                old.age,
+                Age {
+                    position: None,
+                    ..history.age
+                }
+            );
             assert_eq!(old.was_master, is_cluster.then_some(false));
         }
     }
@@ -334,6 +398,12 @@ mod tests {
         for text in ["", "\n", "\0\0\0", "-1\n", "soon\n"] {
             assert_eq!(History::parse(text), None, "{text:?}");
         }
-        assert_eq!(History::parse("7\n{\"age\":{\"ti").unwrap().age, Age { time: 7, position: None });
+        assert_eq!(
+            History::parse("7\n{\"age\":{\"ti").unwrap().age,
+            Age {
+                time: 7,
+                position: None
+            }
+        );
     }
 }

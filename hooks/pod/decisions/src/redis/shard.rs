@@ -86,7 +86,12 @@ pub enum ShardStart {
 pub fn is_newer(copy: Age, other: Age, margin: u64) -> bool {
     match (copy.position, other.position) {
         _ if !copy.is_intact() || !other.is_intact() => copy.is_intact(),
-        (Some(copy), Some(other)) => copy > Position { offset: other.offset + PING_BYTES, ..other },
+        (Some(copy), Some(other)) => {
+            copy > Position {
+                offset: other.offset + PING_BYTES,
+                ..other
+            }
+        }
         _ => copy.time > other.time + margin,
     }
 }
@@ -98,14 +103,20 @@ impl ShardSurvey<'_> {
             let Peer::Replica { age, live_offset } = *peer else {
                 return None;
             };
-            let margin = if self.has_aof || live_offset.is_none() { MARGIN } else { 2 };
+            let margin = if self.has_aof || live_offset.is_none() {
+                MARGIN
+            } else {
+                2
+            };
             is_newer(age, self.own, margin).then_some((index, age, live_offset))
         });
         let best = newer.reduce(|best, other| {
             let is_better = match (other.1.position, best.1.position) {
                 (Some(other), Some(best)) => other > best,
                 // Running replicas notice the same loss at slightly different times, so their offsets decide.
-                _ if other.1.time.abs_diff(best.1.time) <= TIME_SLACK => (other.2, other.1.time) > (best.2, best.1.time),
+                _ if other.1.time.abs_diff(best.1.time) <= TIME_SLACK => {
+                    (other.2, other.1.time) > (best.2, best.1.time)
+                }
                 _ => other.1.time > best.1.time,
             };
             if is_better { other } else { best }
@@ -125,8 +136,10 @@ impl ShardSurvey<'_> {
             if !self.has_aof && heir.is_none() && self.waited < self.node_timeout * 2 + 5 {
                 return ShardStart::Wait;
             }
-            let is_confirmed = self.verdict == Verdict::Listed || (self.verdict == Verdict::Starting && self.waited >= COMPANY);
-            if !(self.is_cache || self.is_given_up || (self.unused < LONG_ABSENCE && is_confirmed)) {
+            let is_confirmed = self.verdict == Verdict::Listed
+                || (self.verdict == Verdict::Starting && self.waited >= COMPANY);
+            if !(self.is_cache || self.is_given_up || (self.unused < LONG_ABSENCE && is_confirmed))
+            {
                 return ShardStart::Await;
             }
         }

@@ -30,7 +30,11 @@ impl InvalidEnd {
     pub fn extend(&mut self, bytes: &[u8]) {
         for &byte in bytes {
             self.size += 1;
-            self.trailing_zeros = if byte == 0 { self.trailing_zeros + 1 } else { 0 };
+            self.trailing_zeros = if byte == 0 {
+                self.trailing_zeros + 1
+            } else {
+                0
+            };
             if self.start.len() < 15 {
                 self.start.push(byte);
             }
@@ -45,9 +49,15 @@ impl InvalidEnd {
 
     fn end_line(&mut self) {
         // Damage may have swallowed the end of the line before, so a command can begin in the middle of one.
-        let digits = self.line.iter().rev().take_while(|byte| byte.is_ascii_digit()).count();
+        let digits = self
+            .line
+            .iter()
+            .rev()
+            .take_while(|byte| byte.is_ascii_digit())
+            .count();
         let (head, number) = self.line.split_at(self.line.len() - digits);
-        self.commands += usize::from(head.ends_with(b"*") && number.first().is_some_and(|digit| *digit != b'0'));
+        self.commands +=
+            usize::from(head.ends_with(b"*") && number.first().is_some_and(|digit| *digit != b'0'));
         self.has_exec |= self.line == b"EXEC";
         self.line.clear();
     }
@@ -57,7 +67,8 @@ impl InvalidEnd {
     pub fn objection(mut self, valid: u64, recorded: u64) -> Option<Objection> {
         self.end_line();
         let begins_command = self.start.starts_with(b"*");
-        let is_one_write = self.commands <= usize::from(begins_command) || (self.start == b"*1\r\n$5\r\nMULTI\r\n" && !self.has_exec);
+        let is_one_write = self.commands <= usize::from(begins_command)
+            || (self.start == b"*1\r\n$5\r\nMULTI\r\n" && !self.has_exec);
         // A file that is damaged from the start, and does not begin with a write, begins with a snapshot.
         if !is_one_write || (valid == 0 && !begins_command) {
             return Some(Objection::WritesFollow);
@@ -85,8 +96,16 @@ mod tests {
             let (part, aligned) = (&WRITE[..length], 4096 - length as u64);
             assert_eq!(judge(part, aligned, aligned), None, "{length}");
             assert_eq!(judge(&[part, &[0; 9]].concat(), 100, 1), None, "{length}");
-            assert_eq!(judge(part, aligned + 1, 0), Some(Objection::MayBeAcknowledged), "{length}");
-            assert_eq!(judge(part, aligned, aligned + 1), Some(Objection::MayBeAcknowledged), "{length}");
+            assert_eq!(
+                judge(part, aligned + 1, 0),
+                Some(Objection::MayBeAcknowledged),
+                "{length}"
+            );
+            assert_eq!(
+                judge(part, aligned, aligned + 1),
+                Some(Objection::MayBeAcknowledged),
+                "{length}"
+            );
         }
     }
 
@@ -94,15 +113,29 @@ mod tests {
     fn a_write_after_the_damage_is_never_cut() {
         for damage in [&b"garbage"[..], &[0; 600], &WRITE[..9], b"\xff\r\n"] {
             let end = [damage, WRITE, &[0; 8]].concat();
-            assert_eq!(judge(&end, 100, 0), Some(Objection::WritesFollow), "{damage:?}");
+            assert_eq!(
+                judge(&end, 100, 0),
+                Some(Objection::WritesFollow),
+                "{damage:?}"
+            );
         }
-        assert_eq!(judge(b"REDIS0011\0\0\0\0", 0, 0), Some(Objection::WritesFollow));
+        assert_eq!(
+            judge(b"REDIS0011\0\0\0\0", 0, 0),
+            Some(Objection::WritesFollow)
+        );
     }
 
     #[test]
     fn a_transaction_is_cut_only_without_its_end() {
         let open = [b"*1\r\n$5\r\nMULTI\r\n", WRITE, WRITE].concat();
         assert_eq!(judge(&[&open[..], &[0; 8]].concat(), 100, 0), None);
-        assert_eq!(judge(&[&open[..], b"*1\r\n$4\r\nEXEC\r\n", &[0; 8]].concat(), 100, 0), Some(Objection::WritesFollow));
+        assert_eq!(
+            judge(
+                &[&open[..], b"*1\r\n$4\r\nEXEC\r\n", &[0; 8]].concat(),
+                100,
+                0
+            ),
+            Some(Objection::WritesFollow)
+        );
     }
 }

@@ -56,7 +56,11 @@ impl Witness {
     /// Continues from the recorded position.
     #[must_use]
     pub fn new(Sighting { age, holders }: Sighting) -> Self {
-        Self { position: age.position, holders, recent: VecDeque::new() }
+        Self {
+            position: age.position,
+            holders,
+            recent: VecDeque::new(),
+        }
     }
 
     /// Takes note of the master, at `seconds` of a monotonic clock.
@@ -65,7 +69,9 @@ impl Witness {
             MasterProgress::Writable(position, in_sync) => {
                 self.position.get_or_insert_default();
                 self.recent.push_back((seconds, position));
-                while let Some((_, position)) = self.recent.pop_front_if(|(then, _)| *then + LAG <= seconds) {
+                while let Some((_, position)) =
+                    self.recent.pop_front_if(|(then, _)| *then + LAG <= seconds)
+                {
                     (self.position, self.holders) = (Some(position), in_sync);
                 }
             }

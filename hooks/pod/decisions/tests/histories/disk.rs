@@ -23,7 +23,12 @@ pub(crate) struct MarkerDisk<T> {
 
 impl<T> Default for MarkerDisk<T> {
     fn default() -> Self {
-        Self { part: None, marker: None, committed: None, fuse: None }
+        Self {
+            part: None,
+            marker: None,
+            committed: None,
+            fuse: None,
+        }
     }
 }
 
@@ -34,8 +39,17 @@ impl<T: Copy> MarkerDisk<T> {
 
     /// A rename may survive without a sync. Content that was not synced is empty afterwards, as on XFS.
     pub(crate) fn lose_power(&mut self, random: &mut Rng) {
-        let kept = if random.bool() { self.marker } else { self.committed }.filter(|file| file.is_synced);
-        *self = Self { marker: kept, committed: kept, ..Self::default() };
+        let kept = if random.bool() {
+            self.marker
+        } else {
+            self.committed
+        }
+        .filter(|file| file.is_synced);
+        *self = Self {
+            marker: kept,
+            committed: kept,
+            ..Self::default()
+        };
     }
 
     fn burn(&mut self) -> io::Result<()> {
@@ -51,7 +65,10 @@ impl<T: Copy> Disk for MarkerDisk<T> {
 
     fn write(&mut self, _: &str, content: &T) -> io::Result<()> {
         self.burn()?;
-        self.part = Some(File { content: *content, is_synced: false });
+        self.part = Some(File {
+            content: *content,
+            is_synced: false,
+        });
         Ok(())
     }
 

@@ -41,24 +41,42 @@ impl Ledger {
 
     fn excuse_recent(&mut self, now: u64, seconds: u64) {
         self.last_accident = Some(now);
-        for (index, _) in self.times.iter().enumerate().rev().take_while(|(_, then)| **then + seconds >= now) {
+        for (index, _) in self
+            .times
+            .iter()
+            .enumerate()
+            .rev()
+            .take_while(|(_, then)| **then + seconds >= now)
+        {
             self.excused |= 1 << index;
         }
     }
 
     /// An operator, or Redis's own failover, has chosen a copy with these writes.
     pub(crate) fn accept(&mut self, kept: Writes) {
-        self.excused |= !kept & Writes::MAX.checked_shr(128 - u32::try_from(self.times.len()).unwrap()).unwrap_or(0);
+        self.excused |= !kept
+            & Writes::MAX
+                .checked_shr(128 - u32::try_from(self.times.len()).unwrap())
+                .unwrap_or(0);
     }
 
     /// Checks the copy that a pod has chosen.
     pub(crate) fn check(&mut self, chosen: usize, servers: &[Server]) -> Result<(), String> {
         let kept = servers[chosen].writes();
-        for (index, server) in servers.iter().enumerate().filter(|(_, server)| !server.volume.is_underrated) {
+        for (index, server) in servers
+            .iter()
+            .enumerate()
+            .filter(|(_, server)| !server.volume.is_underrated)
+        {
             let lost = server.writes() & !kept & !self.excused;
             if lost != 0 {
-                let (count, first) = (lost.count_ones(), self.times[lost.trailing_zeros() as usize]);
-                return Err(format!("safety: server {chosen} leads without {count} writes of server {index}, from second {first} on"));
+                let (count, first) = (
+                    lost.count_ones(),
+                    self.times[lost.trailing_zeros() as usize],
+                );
+                return Err(format!(
+                    "safety: server {chosen} leads without {count} writes of server {index}, from second {first} on"
+                ));
             }
         }
         self.accept(kept);

@@ -2,7 +2,9 @@
 
 use fastrand::Rng;
 use midships_pod_decisions::marker;
-use midships_pod_decisions::redis::election::{Decision, Departure, Member, Named, Role, SentinelReport, Sentinels, Survey, departure};
+use midships_pod_decisions::redis::election::{
+    Decision, Departure, Member, Named, Role, SentinelReport, Sentinels, Survey, departure,
+};
 use midships_pod_decisions::redis::history::{Age, History, Standing};
 use midships_pod_decisions::redis::witness::{self, MasterProgress, Sighting, Witness};
 
@@ -66,53 +68,103 @@ impl World {
     }
 
     fn process(&self, member: usize, side: bool) -> Option<Process> {
-        self.servers[member].process.filter(|_| self.pods[member].side == side)
+        self.servers[member]
+            .process
+            .filter(|_| self.pods[member].side == side)
     }
 
     fn master(&self, named: Option<Named>, side: bool) -> Option<usize> {
-        named?.member.filter(|&member| self.process(member, side).is_some_and(|it| it.is_master))
+        named?
+            .member
+            .filter(|&member| self.process(member, side).is_some_and(|it| it.is_master))
     }
 
     fn good_replicas(&self, master: usize) -> impl Iterator<Item = usize> {
-        let is_good = move |it: Process| it.upstream == Some(master) && it.is_linked && it.contact + MAX_LAG >= self.now;
-        (0..self.servers.len()).filter(move |replica| self.servers[*replica].process.is_some_and(is_good))
+        let is_good = move |it: Process| {
+            it.upstream == Some(master) && it.is_linked && it.contact + MAX_LAG >= self.now
+        };
+        (0..self.servers.len())
+            .filter(move |replica| self.servers[*replica].process.is_some_and(is_good))
     }
 
     fn accepts_writes(&self, master: usize) -> bool {
-        self.good_replicas(master).count() >= self.min_replicas && self.servers[master].process.is_some_and(|it| it.is_master && it.has_joined)
+        self.good_replicas(master).count() >= self.min_replicas
+            && self.servers[master]
+                .process
+                .is_some_and(|it| it.is_master && it.has_joined)
     }
 
     fn reports(&mut self, side: bool) -> [Option<SentinelReport>; 3] {
         [0, 1, 2].map(|index| {
             let is_flaky = self.is_flaky();
-            let sentinel = Some(&self.sentinels[index]).filter(|it| it.is_up && it.side == side && !is_flaky)?;
+            let sentinel = Some(&self.sentinels[index])
+                .filter(|it| it.is_up && it.side == side && !is_flaky)?;
             let expects_master = sentinel.named.is_some() && sentinel.missed < DOWN_AFTER;
-            Some(SentinelReport { named: sentinel.named, expects_master, seen: sentinel.seen.read() })
+            Some(SentinelReport {
+                named: sentinel.named,
+                expects_master,
+                seen: sentinel.seen.read(),
+            })
         })
     }
 
     fn members(&mut self, me: usize) -> Vec<Member> {
         let member = |world: &mut Self, index: usize| {
             let is_flaky = index != me && world.is_flaky();
-            let role = match world.process(index, world.pods[me].side).filter(|_| !is_flaky) {
+            let role = match world
+                .process(index, world.pods[me].side)
+                .filter(|_| !is_flaky)
+            {
                 None => Role::Silent,
                 Some(it) if it.is_master => Role::Master,
-                Some(it) if it.has_joined => Role::Live { is_linked: it.is_linked, offset: it.offset },
+                Some(it) if it.has_joined => Role::Live {
+                    is_linked: it.is_linked,
+                    offset: it.offset,
+                },
                 Some(_) => Role::Isolated,
             };
-            let age = if role == Role::Silent { Age::default() } else { world.servers[index].age() };
-            let has_lost_writes = role == Role::Isolated && world.servers[index].process.is_some_and(|it| it.history.unsaved.is_some());
-            let led = world.servers[index].process.filter(|_| role != Role::Silent).and_then(|it| it.history.led());
-            Member { role, age, led, has_lost_writes, is_blank: false }
+            let age = if role == Role::Silent {
+                Age::default()
+            } else {
+                world.servers[index].age()
+            };
+            let has_lost_writes = role == Role::Isolated
+                && world.servers[index]
+                    .process
+                    .is_some_and(|it| it.history.unsaved.is_some());
+            let led = world.servers[index]
+                .process
+                .filter(|_| role != Role::Silent)
+                .and_then(|it| it.history.led());
+            Member {
+                role,
+                age,
+                led,
+                has_lost_writes,
+                is_blank: false,
+            }
         };
-        (0..self.servers.len()).map(|index| member(self, index)).collect()
+        (0..self.servers.len())
+            .map(|index| member(self, index))
+            .collect()
     }
 
     fn write(&mut self) {
-        let newest = self.sentinels.iter().filter_map(|it| it.named).max_by_key(|it| it.epoch);
+        let newest = self
+            .sentinels
+            .iter()
+            .filter_map(|it| it.named)
+            .max_by_key(|it| it.epoch);
         for master in 0..self.servers.len() {
-            let (accepts, is_cut_off) = (self.accepts_writes(master), self.pods.iter().any(|it| it.side));
-            let Some(process) = self.servers[master].process.as_mut().filter(|it| it.is_master) else {
+            let (accepts, is_cut_off) = (
+                self.accepts_writes(master),
+                self.pods.iter().any(|it| it.side),
+            );
+            let Some(process) = self.servers[master]
+                .process
+                .as_mut()
+                .filter(|it| it.is_master)
+            else {
                 continue;
             };
             (process.offset, process.contact) = (process.offset + HELLO_BYTES, self.now);
@@ -121,41 +173,83 @@ impl World {
             }
             if accepts && self.random.u8(..100) < self.write_chance {
                 // Any failover loses the writes of a master that most Sentinels cannot reach.
-                let is_in_minority = self.sentinels.iter().filter(|it| it.side == self.pods[master].side).count() < 2;
-                let is_replaced = is_in_minority || newest.is_some_and(|it| it.member != Some(master));
-                process.writes |= self.ledger.write(self.now, is_replaced || (is_cut_off && self.min_replicas == 0));
+                let is_in_minority = self
+                    .sentinels
+                    .iter()
+                    .filter(|it| it.side == self.pods[master].side)
+                    .count()
+                    < 2;
+                let is_replaced =
+                    is_in_minority || newest.is_some_and(|it| it.member != Some(master));
+                process.writes |= self.ledger.write(
+                    self.now,
+                    is_replaced || (is_cut_off && self.min_replicas == 0),
+                );
                 process.offset += WRITE_BYTES;
             }
         }
     }
 
     fn replicate(&mut self, replica: usize, may_lag: bool) {
-        let Some(Process { upstream: Some(upstream), is_linked, contact, .. }) = self.servers[replica].process else {
+        let Some(Process {
+            upstream: Some(upstream),
+            is_linked,
+            contact,
+            ..
+        }) = self.servers[replica].process
+        else {
             return;
         };
-        match self.process(upstream, self.pods[replica].side).filter(|it| it.is_master) {
+        match self
+            .process(upstream, self.pods[replica].side)
+            .filter(|it| it.is_master)
+        {
             Some(_) if may_lag && is_linked && contact + 1 >= self.now && self.random.bool() => {}
             Some(master) => {
                 self.servers[replica].replicate(master, self.now);
                 self.pods[replica].current = self.now;
             }
             // A partition closes no connection.
-            None if self.servers[upstream].process.is_some_and(|it| it.is_master) && contact + MAX_LAG >= self.now => {}
-            None => self.servers[replica].process.iter_mut().for_each(|it| it.is_linked = false),
+            None if self.servers[upstream]
+                .process
+                .is_some_and(|it| it.is_master)
+                && contact + MAX_LAG >= self.now => {}
+            None => self.servers[replica]
+                .process
+                .iter_mut()
+                .for_each(|it| it.is_linked = false),
         }
     }
 
     fn record(&mut self, me: usize, is_forced: bool) {
-        let Some(process) = self.servers[me].process.filter(|it| it.is_master || it.is_linked) else {
+        let Some(process) = self.servers[me]
+            .process
+            .filter(|it| it.is_master || it.is_linked)
+        else {
             return;
         };
         let (side, lacks_term) = (self.pods[me].side, process.history.lacks_term(process.id));
         let standing = match process.upstream {
-            Some(master) => Standing::Replica(self.servers[master].lineage().filter(|_| lacks_term && self.pods[master].side == side)),
+            Some(master) => Standing::Replica(
+                self.servers[master]
+                    .lineage()
+                    .filter(|_| lacks_term && self.pods[master].side == side),
+            ),
             None => {
-                let reports = if lacks_term { self.reports(side) } else { [None; 3] };
-                let (epoch, is_confirmed) = (Sentinels(&reports).least_epoch_of(me), Sentinels(&reports).epoch_of(me).is_some());
-                Standing::Master { accepts_writes: self.accepts_writes(me), epoch, is_confirmed }
+                let reports = if lacks_term {
+                    self.reports(side)
+                } else {
+                    [None; 3]
+                };
+                let (epoch, is_confirmed) = (
+                    Sentinels(&reports).least_epoch_of(me),
+                    Sentinels(&reports).epoch_of(me).is_some(),
+                );
+                Standing::Master {
+                    accepts_writes: self.accepts_writes(me),
+                    epoch,
+                    is_confirmed,
+                }
             }
         };
         if !self.servers[me].record(standing, self.now, is_forced) {
@@ -166,37 +260,79 @@ impl World {
     /// Imitates Sentinel, and runs the watcher of its pod.
     fn watch(&mut self, index: usize) {
         let side = self.sentinels[index].side;
-        let peers = || self.sentinels.iter().filter(|it| it.is_up && it.side == side);
+        let peers = || {
+            self.sentinels
+                .iter()
+                .filter(|it| it.is_up && it.side == side)
+        };
         let heard = peers().filter_map(|it| it.named).max_by_key(|it| it.epoch);
-        let masters: Vec<usize> = (0..self.servers.len()).filter(|&it| self.process(it, side).is_some_and(|it| it.is_master)).collect();
-        let found = (masters.len() == 1).then(|| Named { member: Some(masters[0]), epoch: 0 });
+        let masters: Vec<usize> = (0..self.servers.len())
+            .filter(|&it| self.process(it, side).is_some_and(|it| it.is_master))
+            .collect();
+        let found = (masters.len() == 1).then(|| Named {
+            member: Some(masters[0]),
+            epoch: 0,
+        });
         let own = self.sentinels[index].named;
-        let named = if heard.map(|it| it.epoch) > own.map(|it| it.epoch) { heard } else { own.or(found) };
-        let agreeing = peers().filter(|it| it.named == named && it.missed >= DOWN_AFTER).count();
+        let named = if heard.map(|it| it.epoch) > own.map(|it| it.epoch) {
+            heard
+        } else {
+            own.or(found)
+        };
+        let agreeing = peers()
+            .filter(|it| it.named == named && it.missed >= DOWN_AFTER)
+            .count();
         let is_lost = self.sentinels[index].missed > DOWN_AFTER;
-        let named = named.filter(|_| is_lost).and_then(|own| Sentinels(&self.reports(side)).correction_of(own)).or(named);
+        let named = named
+            .filter(|_| is_lost)
+            .and_then(|own| Sentinels(&self.reports(side)).correction_of(own))
+            .or(named);
         let master = self.master(named, side);
         let sentinel = &mut self.sentinels[index];
-        sentinel.missed = if master.is_some() || named != own { 0 } else { sentinel.missed + 1 };
+        sentinel.missed = if master.is_some() || named != own {
+            0
+        } else {
+            sentinel.missed + 1
+        };
         sentinel.named = named;
         if let Some(master) = master {
             for other in (0..self.servers.len()).filter(|other| *other != master) {
-                if self.process(other, side).is_some_and(|it| it.has_joined || it.is_master) && self.random.bool() {
+                if self
+                    .process(other, side)
+                    .is_some_and(|it| it.has_joined || it.is_master)
+                    && self.random.bool()
+                {
                     self.servers[other].follow(master);
                 }
             }
             if (self.now + index as u64).is_multiple_of(5) {
-                let position = self.servers[master].age().position.filter(|_| self.accepts_writes(master));
+                let position = self.servers[master]
+                    .age()
+                    .position
+                    .filter(|_| self.accepts_writes(master));
                 let in_sync = self.good_replicas(master).map(|replica| 1 << replica).sum();
                 let witness = &mut self.sentinels[index].witness;
-                witness.see(self.now, position.map_or(MasterProgress::Unchanged, |it| MasterProgress::Writable(it, in_sync)));
-                let seen = Sighting { age: Age { time: EPOCH + self.now, position: witness.position }, holders: witness.holders };
+                witness.see(
+                    self.now,
+                    position.map_or(MasterProgress::Unchanged, |it| {
+                        MasterProgress::Writable(it, in_sync)
+                    }),
+                );
+                let seen = Sighting {
+                    age: Age {
+                        time: EPOCH + self.now,
+                        position: witness.position,
+                    },
+                    holders: witness.holders,
+                };
                 let sentinel = &mut self.sentinels[index];
                 marker::write(&mut sentinel.seen, witness::FILE, &seen).unwrap();
             }
         } else if let Some(named) = named.filter(|_| agreeing > 1 && sentinel.missed > DOWN_AFTER) {
             // A master that responds as a replica is given more time.
-            if named.member.and_then(|it| self.process(it, side)).is_none() || self.sentinels[index].missed > 25 {
+            if named.member.and_then(|it| self.process(it, side)).is_none()
+                || self.sentinels[index].missed > 25
+            {
                 self.fail_over(named, side, true);
             }
         }
@@ -205,16 +341,33 @@ impl World {
     fn fail_over(&mut self, named: Named, side: bool, may_lose: bool) {
         // A handover excludes the replicas that are not in sync.
         let is_candidate = |it: &Process| {
-            it.has_joined && !it.is_master && it.contact + 10 * DOWN_AFTER >= self.now && (may_lose || (it.is_linked && it.upstream == named.member))
+            it.has_joined
+                && !it.is_master
+                && it.contact + 10 * DOWN_AFTER >= self.now
+                && (may_lose || (it.is_linked && it.upstream == named.member))
         };
         let others = (0..self.servers.len()).filter(|member| Some(*member) != named.member);
-        let candidates = others.filter_map(|member| Some((self.process(member, side).filter(is_candidate)?.offset, member)));
+        let candidates = others.filter_map(|member| {
+            Some((
+                self.process(member, side).filter(is_candidate)?.offset,
+                member,
+            ))
+        });
         if let Some((_, heir)) = candidates.max() {
-            note(format_args!("{}: the Sentinels promote server {heir}", self.now));
+            note(format_args!(
+                "{}: the Sentinels promote server {heir}",
+                self.now
+            ));
             if may_lose {
                 self.ledger.accept(self.servers[heir].writes());
             }
-            self.announce(Named { member: Some(heir), epoch: named.epoch + 1 }, side);
+            self.announce(
+                Named {
+                    member: Some(heir),
+                    epoch: named.epoch + 1,
+                },
+                side,
+            );
             self.servers[heir].promote(&mut self.random);
         }
     }
@@ -222,7 +375,11 @@ impl World {
     fn announce(&mut self, named: Named, side: bool) {
         for index in 0..3 {
             let (is_flaky, sentinel) = (self.is_flaky(), &mut self.sentinels[index]);
-            if sentinel.is_up && sentinel.side == side && !is_flaky && sentinel.named.is_none_or(|it| it.epoch < named.epoch) {
+            if sentinel.is_up
+                && sentinel.side == side
+                && !is_flaky
+                && sentinel.named.is_none_or(|it| it.epoch < named.epoch)
+            {
                 (sentinel.named, sentinel.missed) = (Some(named), 0);
             }
         }
@@ -230,16 +387,38 @@ impl World {
 
     /// One round of a server's pod.
     fn decide(&mut self, me: usize) -> Result<(), String> {
-        let (process, side, preparing) = (self.servers[me].process, self.pods[me].side, self.pods[me].preparing);
+        let (process, side, preparing) = (
+            self.servers[me].process,
+            self.pods[me].side,
+            self.pods[me].preparing,
+        );
         // A Sentinel that has missed a failover can make the new master a replica again, so a replica also checks whom it follows.
-        let is_named = |master| self.sentinels.iter().any(|it| it.is_up && it.named.is_some_and(|it| it.member == master));
-        if preparing.is_none() && process.is_none_or(|it| it.has_joined && (it.is_master || (it.is_linked && is_named(it.upstream)))) {
+        let is_named = |master| {
+            self.sentinels
+                .iter()
+                .any(|it| it.is_up && it.named.is_some_and(|it| it.member == master))
+        };
+        if preparing.is_none()
+            && process.is_none_or(|it| {
+                it.has_joined && (it.is_master || (it.is_linked && is_named(it.upstream)))
+            })
+        {
             self.pods[me].masterless = 0;
             return Ok(());
         }
-        let (mut members, reports, given_up) = (self.members(me), self.reports(side), self.pods[me].given_up.clone());
+        let (mut members, reports, given_up) = (
+            self.members(me),
+            self.reports(side),
+            self.pods[me].given_up.clone(),
+        );
         if let Some((history, _)) = preparing {
-            members[me] = Member { role: Role::Isolated, age: history.age, led: history.led(), has_lost_writes: false, is_blank: false };
+            members[me] = Member {
+                role: Role::Isolated,
+                age: history.age,
+                led: history.led(),
+                has_lost_writes: false,
+                is_blank: false,
+            };
         }
         let survey = Survey {
             me,
@@ -259,26 +438,38 @@ impl World {
             }
             return Ok(());
         }
-        self.pods[me].masterless = if survey.is_masterless() { survey.masterless + 1 } else { 0 };
+        self.pods[me].masterless = if survey.is_masterless() {
+            survey.masterless + 1
+        } else {
+            0
+        };
         match survey.decide() {
             Decision::Wait => {}
             Decision::Await(absent) => {
                 self.check_wait(&survey)?;
                 if self.consents && self.random.u8(..10) == 0 {
-                    note(format_args!("{}: the operator of server {me} gives up {absent:?}", self.now));
+                    note(format_args!(
+                        "{}: the operator of server {me} gives up {absent:?}",
+                        self.now
+                    ));
                     self.pods[me].given_up = absent;
                 }
             }
             Decision::Follow(master) => self.servers[me].follow(master),
             Decision::Promote(named) => {
                 let chosen = named.member.unwrap();
-                note(format_args!("{}: server {me} promotes {named:?}: {members:?} {reports:?}", self.now));
+                note(format_args!(
+                    "{}: server {me} promotes {named:?}: {members:?} {reports:?}",
+                    self.now
+                ));
                 if !given_up.is_empty() {
                     self.ledger.accept(self.servers[chosen].writes());
                 }
                 self.ledger.check(chosen, &self.servers)?;
                 self.announce(named, side);
-                if Sentinels(&self.reports(side)).epoch_of(chosen) == Some(named.epoch) && !self.is_flaky() {
+                if Sentinels(&self.reports(side)).epoch_of(chosen) == Some(named.epoch)
+                    && !self.is_flaky()
+                {
                     self.servers[chosen].promote(&mut self.random);
                     self.pods[me].given_up.clear();
                 }
@@ -286,7 +477,10 @@ impl World {
             Decision::Open => {
                 self.record(me, true);
                 self.pods[me].given_up.clear();
-                self.servers[me].process.iter_mut().for_each(|it| it.has_joined = true);
+                self.servers[me]
+                    .process
+                    .iter_mut()
+                    .for_each(|it| it.has_joined = true);
             }
         }
         Ok(())
@@ -294,20 +488,34 @@ impl World {
 
     /// The liveness invariant: consent is not asked for if the last master is here, or all its replicas and one that was in sync.
     fn check_wait(&self, survey: &Survey<'_>) -> Result<(), String> {
-        let witnesses = survey.sentinels.0.iter().flatten().filter(|it| it.seen.is_some_and(|it| it.age.position.is_some())).count();
+        let witnesses = survey
+            .sentinels
+            .0
+            .iter()
+            .flatten()
+            .filter(|it| it.seen.is_some_and(|it| it.age.position.is_some()))
+            .count();
         let Some(named) = survey.sentinels.named().and_then(|it| it.member) else {
             return Ok(());
         };
         if !self.is_pristine || !self.servers[0].has_aof || witnesses < 2 || self.flakiness > 0 {
             return Ok(());
         }
-        let is_here = |member: usize| survey.members[member].role != Role::Silent && survey.members[member].age.is_intact();
-        let is_current = |member: usize| {
-            is_here(member) && self.pods[member].current + MAX_LAG >= self.last_writable && !self.servers[member].volume.is_underrated
+        let is_here = |member: usize| {
+            survey.members[member].role != Role::Silent && survey.members[member].age.is_intact()
         };
-        let has_replicas = self.min_replicas > 0 && (0..self.pods.len()).all(|member| member == named || is_here(member));
+        let is_current = |member: usize| {
+            is_here(member)
+                && self.pods[member].current + MAX_LAG >= self.last_writable
+                && !self.servers[member].volume.is_underrated
+        };
+        let has_replicas = self.min_replicas > 0
+            && (0..self.pods.len()).all(|member| member == named || is_here(member));
         if is_current(named) || (has_replicas && (0..self.pods.len()).any(is_current)) {
-            return Err(format!("liveness: server {} asks for consent although nothing can be lost: {survey:?}", survey.me));
+            return Err(format!(
+                "liveness: server {} asks for consent although nothing can be lost: {survey:?}",
+                survey.me
+            ));
         }
         Ok(())
     }
@@ -319,7 +527,11 @@ impl World {
                 self.record(member, false);
                 self.decide(member)?;
             }
-            (0..3).filter(|index| self.sentinels[*index].is_up).collect::<Vec<_>>().into_iter().for_each(|index| self.watch(index));
+            (0..3)
+                .filter(|index| self.sentinels[*index].is_up)
+                .collect::<Vec<_>>()
+                .into_iter()
+                .for_each(|index| self.watch(index));
             self.write();
             for member in 0..self.servers.len() {
                 self.replicate(member, true);
@@ -328,7 +540,12 @@ impl World {
                     self.servers[member].rewrite(self.now);
                 }
             }
-            let is_watched = self.sentinels.iter().all(|it| it.is_up && self.master(it.named, it.side).is_some_and(|it| self.accepts_writes(it)));
+            let is_watched = self.sentinels.iter().all(|it| {
+                it.is_up
+                    && self
+                        .master(it.named, it.side)
+                        .is_some_and(|it| self.accepts_writes(it))
+            });
             self.watched += u64::from(is_watched);
         }
         Ok(())
@@ -348,20 +565,35 @@ impl World {
         note(format_args!("{}: server {me} stops", self.now));
         let side = self.pods[me].side;
         match self.servers[me].process {
-            Some(Process { is_master: true, .. }) => {
+            Some(Process {
+                is_master: true, ..
+            }) => {
                 (0..self.servers.len()).for_each(|replica| self.replicate(replica, false));
                 self.record(me, true);
                 let reports = self.reports(side);
                 if let Some(epoch) = Sentinels(&reports).epoch_of(me).filter(|_| self.linked(me)) {
-                    self.fail_over(Named { member: Some(me), epoch }, side, false);
+                    self.fail_over(
+                        Named {
+                            member: Some(me),
+                            epoch,
+                        },
+                        side,
+                        false,
+                    );
                 }
             }
-            Some(Process { upstream: Some(master), is_linked: true, .. }) => {
+            Some(Process {
+                upstream: Some(master),
+                is_linked: true,
+                ..
+            }) => {
                 let mut paused_at = None;
                 for seconds in 0.. {
                     let offset = self.servers[me].process.map_or(0, |it| it.offset);
                     match departure(offset, paused_at, seconds) {
-                        Departure::PauseMaster => paused_at = self.process(master, side).map(|it| it.offset),
+                        Departure::PauseMaster => {
+                            paused_at = self.process(master, side).map(|it| it.offset)
+                        }
                         Departure::CatchUp => self.replicate(me, false),
                         Departure::Detach => break,
                     }
@@ -375,7 +607,8 @@ impl World {
     }
 
     fn linked(&self, master: usize) -> bool {
-        let mut reachable = (0..self.servers.len()).filter_map(|it| self.process(it, self.pods[master].side));
+        let mut reachable =
+            (0..self.servers.len()).filter_map(|it| self.process(it, self.pods[master].side));
         reachable.any(|it| it.has_joined && it.is_linked && it.upstream == Some(master))
     }
 
@@ -404,9 +637,18 @@ impl World {
 
     fn partition(&mut self, is_healed: bool) {
         let random = &mut self.random;
-        let sides = self.pods.iter_mut().map(|it| &mut it.side).chain(self.sentinels.iter_mut().map(|it| &mut it.side));
+        let sides = self
+            .pods
+            .iter_mut()
+            .map(|it| &mut it.side)
+            .chain(self.sentinels.iter_mut().map(|it| &mut it.side));
         sides.for_each(|side| *side = !is_healed && random.u8(..3) == 0);
-        note(format_args!("{}: sides {:?} {:?}", self.now, self.pods.iter().map(|it| it.side).collect::<Vec<_>>(), self.sentinels.each_ref().map(|it| it.side)));
+        note(format_args!(
+            "{}: sides {:?} {:?}",
+            self.now,
+            self.pods.iter().map(|it| it.side).collect::<Vec<_>>(),
+            self.sentinels.each_ref().map(|it| it.side)
+        ));
         if !is_healed {
             self.ledger.accident(self.now);
         }
@@ -427,7 +669,9 @@ impl World {
             5 => {
                 let gap = [0, 0, 1, 25][self.random.usize(..4)];
                 let are_first = self.random.bool();
-                (0..3).filter(|_| are_first).for_each(|index| self.set_sentinel(index, false));
+                (0..3)
+                    .filter(|_| are_first)
+                    .for_each(|index| self.set_sentinel(index, false));
                 for member in order {
                     self.stop(member);
                     self.pass(gap)?;
@@ -435,7 +679,10 @@ impl World {
             }
             6 | 7 => {
                 (0..3).for_each(|index| self.set_sentinel(index, true));
-                order.into_iter().skip(self.random.usize(..3)).for_each(|member| self.start(member));
+                order
+                    .into_iter()
+                    .skip(self.random.usize(..3))
+                    .for_each(|member| self.start(member));
             }
             8 => self.set_sentinel(sentinel, !self.sentinels[sentinel].is_up),
             9 => self.kill(member),
@@ -454,13 +701,30 @@ impl World {
             }
             17 | 18 => {
                 // The Sentinels cannot expose a snapshot that is younger than their lag.
-                let snapshot = self.pods[member].snapshot.filter(|(_, then)| then + 2 * witness::LAG <= self.watched);
+                let snapshot = self.pods[member]
+                    .snapshot
+                    .filter(|(_, then)| then + 2 * witness::LAG <= self.watched);
                 self.kill(member);
-                note(format_args!("   and its volume is {}", if snapshot.is_some() { "restored" } else { "lost" }));
-                (self.servers[member].volume, self.is_pristine) = (snapshot.map(|it| it.0).unwrap_or_default(), false);
+                note(format_args!(
+                    "   and its volume is {}",
+                    if snapshot.is_some() {
+                        "restored"
+                    } else {
+                        "lost"
+                    }
+                ));
+                (self.servers[member].volume, self.is_pristine) =
+                    (snapshot.map(|it| it.0).unwrap_or_default(), false);
             }
-            _ if self.sentinels.iter().all(|it| it.is_up && it.witness.position.is_some_and(|it| it.offset > 0)) => {
-                note(format_args!("{}: Sentinel {sentinel} loses its volume", self.now));
+            _ if self
+                .sentinels
+                .iter()
+                .all(|it| it.is_up && it.witness.position.is_some_and(|it| it.offset > 0)) =>
+            {
+                note(format_args!(
+                    "{}: Sentinel {sentinel} loses its volume",
+                    self.now
+                ));
                 (self.sentinels[sentinel], self.is_pristine) = (Sentinel::default(), false);
             }
             _ => {}
@@ -479,20 +743,35 @@ impl World {
         }
         for _ in 0..60 {
             self.pass(1)?;
-            let master = self.master(self.sentinels[0].named, false).filter(|master| self.accepts_writes(*master));
-            let has_joined = |it: &Server| it.process.is_some_and(|it| it.has_joined && (it.is_master || (it.is_linked && it.upstream == master)));
+            let master = self
+                .master(self.sentinels[0].named, false)
+                .filter(|master| self.accepts_writes(*master));
+            let has_joined = |it: &Server| {
+                it.process.is_some_and(|it| {
+                    it.has_joined && (it.is_master || (it.is_linked && it.upstream == master))
+                })
+            };
             if let Some(master) = master.filter(|_| self.servers.iter().all(has_joined)) {
                 return self.ledger.check(master, &self.servers);
             }
         }
-        Err(format!("liveness: the complete release does not serve: {:?} {:?}", self.members(0), self.reports(false)))
+        Err(format!(
+            "liveness: the complete release does not serve: {:?} {:?}",
+            self.members(0),
+            self.reports(false)
+        ))
     }
 }
 
 pub(crate) fn history(seed: u64) -> Result<(), String> {
     let mut random = Rng::with_seed(seed);
-    let (count, has_aof, is_gentle) = (random.usize(2..=5), random.u8(..4) > 0, random.u8(..3) == 0);
-    let server = |_| Server { has_aof, skew: [0, 0, 7, 3600][random.usize(..4)], ..Server::default() };
+    let (count, has_aof, is_gentle) =
+        (random.usize(2..=5), random.u8(..4) > 0, random.u8(..3) == 0);
+    let server = |_| Server {
+        has_aof,
+        skew: [0, 0, 7, 3600][random.usize(..4)],
+        ..Server::default()
+    };
     let mut world = World {
         servers: (0..count).map(server).collect(),
         pods: vec![Pod::default(); count],
@@ -508,10 +787,20 @@ pub(crate) fn history(seed: u64) -> Result<(), String> {
         watched: 0,
         random,
     };
-    note(format_args!("{count} servers, AOF: {has_aof}, minReplicas: {}", world.min_replicas));
+    note(format_args!(
+        "{count} servers, AOF: {has_aof}, minReplicas: {}",
+        world.min_replicas
+    ));
     world.recover()?;
     world.pass(6)?;
-    (world.flakiness, world.consents) = (if is_gentle || world.random.u8(..4) > 0 { 0 } else { 10 }, world.random.u8(..4) == 0);
+    (world.flakiness, world.consents) = (
+        if is_gentle || world.random.u8(..4) > 0 {
+            0
+        } else {
+            10
+        },
+        world.random.u8(..4) == 0,
+    );
     for _ in 0..world.random.u8(2..10) {
         world.event(is_gentle)?;
         let seconds = [0, 0, 1, 4, 12, 30, 45][world.random.usize(..7)];

@@ -81,30 +81,53 @@ impl Server {
     }
 
     pub(crate) fn writes(&self) -> Writes {
-        self.process.map_or(self.volume.writes(), |process| process.writes)
+        self.process
+            .map_or(self.volume.writes(), |process| process.writes)
     }
 
     fn aof_end(file: DataFile) -> AofEnd {
-        AofEnd { sequence: file.sequence, bytes: u64::from(file.writes.count_ones()) * WRITE_BYTES }
+        AofEnd {
+            sequence: file.sequence,
+            bytes: u64::from(file.writes.count_ones()) * WRITE_BYTES,
+        }
     }
 
     /// What the pod does before its server runs.
     pub(crate) fn prepare(&mut self) -> History {
         let data = match self.volume.file {
             None => DataAtStart::None,
-            Some(file) if self.has_aof => DataAtStart::Aof { written: file.written, end: Self::aof_end(file) },
-            Some(file) => DataAtStart::Snapshot { written: file.written, header: file.header },
+            Some(file) if self.has_aof => DataAtStart::Aof {
+                written: file.written,
+                end: Self::aof_end(file),
+            },
+            Some(file) => DataAtStart::Snapshot {
+                written: file.written,
+                header: file.header,
+            },
         };
         let history = History::at_start(self.volume.history.read(), data);
-        drop(marker::write(&mut self.volume.history, history::FILE, &history));
+        drop(marker::write(
+            &mut self.volume.history,
+            history::FILE,
+            &history,
+        ));
         history
     }
 
     /// Starts the server as a replica without a master. It keeps the replication ID of a snapshot, but not of an AOF.
     pub(crate) fn start(&mut self, history: History, now: u64, random: &mut Rng) {
         let header = self.volume.file.and_then(|file| file.header);
-        let SnapshotHeader { id, offset } = header.unwrap_or(SnapshotHeader { id: random.u64(..), offset: 0 });
-        self.process = Some(Process { writes: self.volume.writes(), id, offset, history, ..Process::default() });
+        let SnapshotHeader { id, offset } = header.unwrap_or(SnapshotHeader {
+            id: random.u64(..),
+            offset: 0,
+        });
+        self.process = Some(Process {
+            writes: self.volume.writes(),
+            id,
+            offset,
+            history,
+            ..Process::default()
+        });
         if self.has_aof && self.volume.file.is_none() {
             self.rewrite(now);
         }
@@ -112,12 +135,20 @@ impl Server {
 
     /// Writes a new AOF or snapshot.
     pub(crate) fn rewrite(&mut self, now: u64) {
-        let Some(Process { writes, id, offset, .. }) = self.process else {
+        let Some(Process {
+            writes, id, offset, ..
+        }) = self.process
+        else {
             return;
         };
         let sequence = self.volume.file.map_or(0, |file| file.sequence) + 1;
         let header = Some(SnapshotHeader { id, offset }).filter(|_| !self.has_aof);
-        self.volume.file = Some(DataFile { writes, sequence, written: self.clock(now), header });
+        self.volume.file = Some(DataFile {
+            writes,
+            sequence,
+            written: self.clock(now),
+            header,
+        });
         self.volume.settle();
     }
 
@@ -125,7 +156,8 @@ impl Server {
     pub(crate) fn append(&mut self, now: u64) {
         let written = self.clock(now);
         self.volume.synced = [self.volume.synced[1], self.volume.file];
-        if let (true, Some(process), Some(file)) = (self.has_aof, self.process, &mut self.volume.file)
+        if let (true, Some(process), Some(file)) =
+            (self.has_aof, self.process, &mut self.volume.file)
             && file.writes != process.writes
         {
             (file.writes, file.written) = (process.writes, written);
@@ -144,12 +176,21 @@ impl Server {
     pub(crate) fn promote(&mut self, random: &mut Rng) {
         if let Some(process) = self.process.as_mut().filter(|process| !process.is_master) {
             process.previous = (process.id, process.offset);
-            (process.is_master, process.id, process.upstream, process.is_linked) = (true, random.u64(..), None, false);
+            (
+                process.is_master,
+                process.id,
+                process.upstream,
+                process.is_linked,
+            ) = (true, random.u64(..), None, false);
         }
     }
 
     pub(crate) fn follow(&mut self, master: usize) {
-        if let Some(process) = self.process.as_mut().filter(|process| process.upstream != Some(master)) {
+        if let Some(process) = self
+            .process
+            .as_mut()
+            .filter(|process| process.upstream != Some(master))
+        {
             (process.is_master, process.upstream, process.is_linked) = (false, Some(master), false);
         }
     }
@@ -159,7 +200,9 @@ impl Server {
         let Some(process) = &mut self.process else {
             return;
         };
-        let is_full = ![(master.id, master.offset), master.previous].iter().any(|(id, end)| process.id == *id && process.offset <= *end);
+        let is_full = ![(master.id, master.offset), master.previous]
+            .iter()
+            .any(|(id, end)| process.id == *id && process.offset <= *end);
         // A snapshot under an ID that the history does not know yet is the same case.
         self.volume.is_underrated |= is_full || (!self.has_aof && process.id != master.id);
         (process.writes, process.id, process.offset) = (master.writes, master.id, master.offset);
@@ -178,7 +221,11 @@ impl Server {
         let Some(process) = self.process else {
             return Age::default();
         };
-        let time = if process.has_joined { self.clock(process.contact) } else { process.history.age.time };
+        let time = if process.has_joined {
+            self.clock(process.contact)
+        } else {
+            process.history.age.time
+        };
         process.history.live_age(process.id, process.offset, time)
     }
 
@@ -188,19 +235,32 @@ impl Server {
         let Some(process) = &mut self.process else {
             return true;
         };
-        let is_due = is_forced || process.recorded.0 + history::PERIOD <= now || process.recorded.1 != process.writes;
+        let is_due = is_forced
+            || process.recorded.0 + history::PERIOD <= now
+            || process.recorded.1 != process.writes;
         if !is_due && !process.history.lacks_term(process.id) {
             return true;
         }
         let stored = match file {
-            Some(file) if self.has_aof => Stored::Everything(Some(Self::aof_end(DataFile { writes: process.writes, ..file }))),
+            Some(file) if self.has_aof => Stored::Everything(Some(Self::aof_end(DataFile {
+                writes: process.writes,
+                ..file
+            }))),
             Some(file) if file.writes == process.writes => Stored::Everything(None),
             _ => Stored::Snapshot(file.and_then(|file| file.header)),
         };
-        process.history = process.history.after(&Observation { time, id: process.id, offset: process.offset, standing, stored });
+        process.history = process.history.after(&Observation {
+            time,
+            id: process.id,
+            offset: process.offset,
+            standing,
+            stored,
+        });
         process.recorded = (now, process.writes);
-        let is_written = marker::write(&mut self.volume.history, history::FILE, &process.history).is_ok();
-        self.volume.is_underrated &= !is_written || process.history.position_of(process.id, 0).is_none();
+        let is_written =
+            marker::write(&mut self.volume.history, history::FILE, &process.history).is_ok();
+        self.volume.is_underrated &=
+            !is_written || process.history.position_of(process.id, 0).is_none();
         is_written
     }
 }

@@ -28,14 +28,22 @@ impl World {
     fn promote(&mut self, heir: usize) {
         (self.master, self.epoch, self.alive) = (heir, self.epoch + 1, self.now);
         self.servers[heir].promote(&mut self.random);
-        self.servers[heir].process.iter_mut().for_each(|it| it.has_joined = true);
+        self.servers[heir]
+            .process
+            .iter_mut()
+            .for_each(|it| it.has_joined = true);
     }
 
     fn prepare(&mut self, me: usize, mut history: History, since: u64) -> Result<(), String> {
-        let others: Vec<usize> = (0..self.servers.len()).filter(|other| *other != me).collect();
+        let others: Vec<usize> = (0..self.servers.len())
+            .filter(|other| *other != me)
+            .collect();
         let peer = |&other: &usize| match self.servers[other].process {
             None => Peer::Silent,
-            Some(it) => Peer::Replica { age: self.servers[other].age(), live_offset: it.has_joined.then_some(it.offset) },
+            Some(it) => Peer::Replica {
+                age: self.servers[other].age(),
+                live_offset: it.has_joined.then_some(it.offset),
+            },
         };
         let peers: Vec<Peer> = others.iter().map(peer).collect();
         let survey = ShardSurvey {
@@ -43,8 +51,14 @@ impl World {
             has_aof: self.servers[me].has_aof,
             is_cache: false,
             peers: &peers,
-            verdict: if me == self.master { Verdict::Listed } else { Verdict::Replaced },
-            unused: self.servers[me].clock(since).saturating_sub(history.age.time),
+            verdict: if me == self.master {
+                Verdict::Listed
+            } else {
+                Verdict::Replaced
+            },
+            unused: self.servers[me]
+                .clock(since)
+                .saturating_sub(history.age.time),
             waited: self.now - since,
             node_timeout: NODE_TIMEOUT,
             is_given_up: false,
@@ -58,9 +72,28 @@ impl World {
         if me == self.master {
             note(format_args!("{}: {decision:?}: {survey:?}", self.now));
             // After a short absence, a master starts without silent replicas. It never passes over one that responds.
-            let is_seen = |(index, server): (usize, &Server)| if index == me || server.process.is_some() { *server } else { Server::default() };
-            self.ledger.check(chosen, &self.servers.iter().enumerate().map(is_seen).collect::<Vec<_>>())?;
-            history.follow_terms(others.iter().filter_map(|other| self.servers[*other].process).map(|it| it.history));
+            let is_seen = |(index, server): (usize, &Server)| {
+                if index == me || server.process.is_some() {
+                    *server
+                } else {
+                    Server::default()
+                }
+            };
+            self.ledger.check(
+                chosen,
+                &self
+                    .servers
+                    .iter()
+                    .enumerate()
+                    .map(is_seen)
+                    .collect::<Vec<_>>(),
+            )?;
+            history.follow_terms(
+                others
+                    .iter()
+                    .filter_map(|other| self.servers[*other].process)
+                    .map(|it| it.history),
+            );
         }
         if chosen == me {
             self.preparing[me] = None;
@@ -81,9 +114,19 @@ impl World {
                     self.prepare(me, history, since)?;
                 }
             }
-            let live = (0..self.servers.len()).filter_map(|it| Some((self.servers[it].process.filter(|it| it.has_joined)?.offset, it)));
-            if let Some((_, heir)) = live.max().filter(|_| self.servers[self.master].process.is_none() && self.alive + NODE_TIMEOUT < self.now) {
-                note(format_args!("{}: the cluster promotes server {heir}", self.now));
+            let live = (0..self.servers.len()).filter_map(|it| {
+                Some((
+                    self.servers[it].process.filter(|it| it.has_joined)?.offset,
+                    it,
+                ))
+            });
+            if let Some((_, heir)) = live.max().filter(|_| {
+                self.servers[self.master].process.is_none() && self.alive + NODE_TIMEOUT < self.now
+            }) {
+                note(format_args!(
+                    "{}: the cluster promotes server {heir}",
+                    self.now
+                ));
                 self.ledger.accept(self.servers[heir].writes());
                 self.promote(heir);
             }
@@ -109,9 +152,15 @@ impl World {
                 Some(master) => {
                     server.follow(self.master);
                     server.replicate(master, self.now);
-                    server.process.iter_mut().for_each(|it| it.has_joined = true);
+                    server
+                        .process
+                        .iter_mut()
+                        .for_each(|it| it.has_joined = true);
                 }
-                None => server.process.iter_mut().for_each(|it| it.is_linked = false),
+                None => server
+                    .process
+                    .iter_mut()
+                    .for_each(|it| it.is_linked = false),
             }
             server.append(self.now);
             if self.random.u8(..20) == 0 {
@@ -121,10 +170,18 @@ impl World {
     }
 
     fn record(&mut self, is_forced: bool) {
-        let master = Standing::Master { accepts_writes: true, epoch: self.epoch, is_confirmed: true };
+        let master = Standing::Master {
+            accepts_writes: true,
+            epoch: self.epoch,
+            is_confirmed: true,
+        };
         self.servers[self.master].record(master, self.now, is_forced);
         let lineage = self.servers[self.master].lineage();
-        for server in self.servers.iter_mut().filter(|it| it.process.is_some_and(|it| it.is_linked)) {
+        for server in self
+            .servers
+            .iter_mut()
+            .filter(|it| it.process.is_some_and(|it| it.is_linked))
+        {
             server.record(Standing::Replica(lineage), self.now, is_forced);
         }
     }
@@ -137,7 +194,11 @@ impl World {
     }
 
     fn end(&mut self, me: usize, how: u8) {
-        note(format_args!("{}: server {me} {}", self.now, ["stops", "is killed", "loses power"][usize::from(how)]));
+        note(format_args!(
+            "{}: server {me} {}",
+            self.now,
+            ["stops", "is killed", "loses power"][usize::from(how)]
+        ));
         if how == 0 {
             self.record(true);
             self.servers[me].stop(self.now);
@@ -154,20 +215,48 @@ impl World {
     fn recover(&mut self) -> Result<(), String> {
         (0..self.servers.len()).for_each(|me| self.start(me));
         self.pass(4)?;
-        let is_serving = self.servers.iter().all(|it| it.process.is_some_and(|it| it.is_master || it.is_linked));
-        is_serving.then_some(()).ok_or_else(|| "liveness: the complete shard does not serve".to_owned())
+        let is_serving = self
+            .servers
+            .iter()
+            .all(|it| it.process.is_some_and(|it| it.is_master || it.is_linked));
+        is_serving
+            .then_some(())
+            .ok_or_else(|| "liveness: the complete shard does not serve".to_owned())
     }
 }
 
 pub(crate) fn history(seed: u64) -> Result<(), String> {
     let mut random = Rng::with_seed(seed);
     let (count, has_aof) = (random.usize(2..=5), random.u8(..4) > 0);
-    let servers = (0..count).map(|_| Server { has_aof, skew: [0, 7, 3600][random.usize(..3)], ..Server::default() }).collect();
+    let servers = (0..count)
+        .map(|_| Server {
+            has_aof,
+            skew: [0, 7, 3600][random.usize(..3)],
+            ..Server::default()
+        })
+        .collect();
     let (preparing, snapshots) = (vec![None; count], vec![None; count]);
-    let mut world = World { random, now: 0, servers, preparing, snapshots, master: 0, epoch: 1, alive: 0, ledger: Ledger::default() };
+    let mut world = World {
+        random,
+        now: 0,
+        servers,
+        preparing,
+        snapshots,
+        master: 0,
+        epoch: 1,
+        alive: 0,
+        ledger: Ledger::default(),
+    };
     world.recover()?;
     for _ in 0..world.random.u8(2..10) {
-        let (me, how) = (if world.random.bool() { world.master } else { world.random.usize(..count) }, world.random.u8(..3));
+        let (me, how) = (
+            if world.random.bool() {
+                world.master
+            } else {
+                world.random.usize(..count)
+            },
+            world.random.u8(..3),
+        );
         match world.random.u8(..7) {
             0 | 1 => world.end(me, how),
             2 => world.start(me),
