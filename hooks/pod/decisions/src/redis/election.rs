@@ -11,6 +11,9 @@ use super::witness::{Sighting, TIME_SLACK, covers};
 /// How many seconds a master that has returned waits for replicas, whose disks can have the last second that its own lacks.
 const GRACE: u64 = 3;
 
+/// For how many seconds a master counts a silent replica (`min-replicas-max-lag`).
+const MAX_LAG: u64 = 10;
+
 /// How many seconds a replica that stops tries to get the last writes.
 const DEPARTURE: u64 = 3;
 
@@ -27,6 +30,8 @@ pub enum Role {
         is_linked: bool,
         /// Its replication offset.
         offset: u64,
+        /// For how many seconds it has not heard from its master.
+        silence: u64,
     },
     /// A master, which the Sentinels may or may not name.
     Master,
@@ -271,19 +276,27 @@ impl Survey<'_> {
     #[must_use]
     pub fn newest(&self) -> usize {
         let (named, age) = (self.named(), |member: usize| self.age(member));
-        let present = || self.having(|it| it.role != Role::Silent);
-        if present().all(|member| age(member).position.is_some() || !age(member).is_intact()) {
-            let rank = |&member: &usize| {
-                let Age { time, position } = age(member);
-                (
-                    position.filter(|_| age(member).is_intact()),
-                    time.min(2),
-                    Some(member) == named,
-                    Reverse(member),
-                )
-            };
-            return present().max_by_key(rank).unwrap_or(self.me);
+        let responding = || self.having(|it| it.role != Role::Silent);
+        let has_only_time =
+            |member: usize| age(member).position.is_none() && age(member).is_intact();
+        let rank = |&member: &usize| {
+            let Age { time, position } = age(member);
+            (
+                position.filter(|_| age(member).is_intact()),
+                time.min(2),
+                Some(member) == named,
+                Reverse(member),
+            )
+        };
+        let best = responding()
+            .filter(|member| !has_only_time(*member))
+            .max_by_key(rank);
+        if !responding().any(has_only_time) {
+            return best.unwrap_or(self.me);
         }
+        // Clocks compare only the best position with the copies that have none.
+        let present =
+            || responding().filter(|member| has_only_time(*member) || Some(*member) == best);
         // Times are inexact, so the live replica with the highest offset, or else the last master, wins unless another is clearly newer.
         let live = present().filter_map(|member| match self.role(member) {
             Role::Live { offset, .. } => Some((offset, Reverse(member))),
@@ -360,9 +373,12 @@ impl Survey<'_> {
         let has_replica =
             unusable.filter(|member| Some(*member) != named).count() < self.min_replicas;
         let Member { role, age, .. } = self.members[newest];
-        // Promoting a running server loses no more than a failover, unless it has missed one.
+        // Promoting a running server loses no more than a failover, unless it has missed one, or lost its master much earlier.
         let epoch = self.sentinels.named().map_or(0, |named| named.epoch);
+        let was_cut_off =
+            matches!(role, Role::Live { silence, .. } if silence > self.masterless + MAX_LAG);
         let is_failover = role != Role::Isolated
+            && !was_cut_off
             && self
                 .age(newest)
                 .position

@@ -55,7 +55,7 @@ struct World {
     flakiness: u8,
     write_chance: u8,
     consents: bool,
-    /// Whether no volume was lost or restored.
+    /// Whether no volume was lost or restored, and no Sentinel that missed a failover has had the new master overwritten.
     is_pristine: bool,
     last_writable: u64,
     /// For how many seconds all Sentinels have watched a writable master.
@@ -120,6 +120,7 @@ impl World {
                 Some(it) if it.has_joined => Role::Live {
                     is_linked: it.is_linked,
                     offset: it.offset,
+                    silence: world.now - it.contact,
                 },
                 Some(_) => Role::Isolated,
             };
@@ -302,6 +303,10 @@ impl World {
                     .is_some_and(|it| it.has_joined || it.is_master)
                     && self.random.bool()
                 {
+                    self.is_pristine &=
+                        !self.sentinels.iter().filter_map(|it| it.named).any(|it| {
+                            it.member == Some(other) && Some(it.epoch) > named.map(|it| it.epoch)
+                        });
                     self.servers[other].follow(master);
                 }
             }
