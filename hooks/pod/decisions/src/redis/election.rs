@@ -117,13 +117,13 @@ impl<'a> Sentinels<'a> {
         self.is_majority(votes.count()).then_some(named.epoch)
     }
 
-    /// The master that a Sentinel must be given, because a majority has chosen another in its epoch. Sentinels that have lost their
+    /// The master that a Sentinel must be given, because a majority has chosen another since. Sentinels that have lost their
     /// volumes repeat epochs, and none revises its choice within one.
     #[must_use]
     pub fn correction_of(self, own: Named) -> Option<Named> {
         let named = self
             .named()
-            .filter(|named| named.epoch == own.epoch && *named != own)?;
+            .filter(|named| named.epoch >= own.epoch && named.member != own.member)?;
         self.epoch_of(named.member?).map(|_| named)
     }
 

@@ -2,6 +2,8 @@
 
 use std::collections::VecDeque;
 
+use serde::{Deserialize, Serialize};
+
 use super::history::{Age, Position};
 
 /// The marker file. It holds the position, and its modification time is when the master was last seen.
@@ -26,7 +28,7 @@ pub enum MasterProgress {
 }
 
 /// The content of [`FILE`].
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Sighting {
     /// When the master was last seen, and [`Witness::position`].
     pub age: Age,
