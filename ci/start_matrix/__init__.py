@@ -1,1 +1,1 @@
-"""The start matrix: the rendered pod scripts with real servers, for each state of the volumes and each order of arrival."""
+"""The start matrix: the rendered pods with real servers, for each state of the volumes and each order of arrival."""

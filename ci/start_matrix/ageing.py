@@ -8,12 +8,16 @@ FOUR_DAYS = 4 * 86_400
 
 
 def age(volume: Path, seconds: int) -> None:
-    """Moves back the time of each file, and the time with which a Redis server's history begins."""
+    """Moves back the time of each file, and the time with which a Redis server's history begins.
+
+    The positions on the history's second line stay, because they must remain equal to those on other volumes.
+    """
     times = {path: path.lstat().st_mtime_ns - seconds * 10**9 for path in volume.rglob("*")}
     history = volume / "midships-history"
-    words = history.read_text().split() if history.exists() else []
+    first, _, rest = history.read_text().partition("\n") if history.exists() else ("", "", "")
+    words = first.split()
     if words and int(words[0]) > seconds + 1:
-        history.write_text(" ".join([str(int(words[0]) - seconds), *words[1:]]) + "\n")
+        history.write_text(" ".join([str(int(words[0]) - seconds), *words[1:]]) + "\n" + rest)
     for path, moment in times.items():
         os.utime(path, ns=(moment, moment), follow_symlinks=False)
 

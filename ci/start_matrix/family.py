@@ -84,6 +84,9 @@ class Family(ABC):
     def move_master(self) -> None:  # noqa: B027 (a family without a master needs none)
         """Makes the first member the master."""
 
+    def settle(self) -> None:  # noqa: B027 (most families record a write at once)
+        """Waits until the other pods remember the last write."""
+
     def end(self, *, is_clean: bool) -> None:
         """Ends all pods."""
         self.site.end(self.site.pods.values(), is_clean=is_clean)

@@ -20,6 +20,7 @@ from scenarios.bed import CACHE, CI, ROOT, commit_seed, output, program
 
 from .cases import Case
 from .families import FAMILIES
+from .pods import POD_PROGRAM, pod_program
 
 sys.path.insert(0, str(CI / "testbed-parts"))
 import images  # noqa: E402 (the test bed's parts are no package)
@@ -39,7 +40,7 @@ def parse(usage: str | None) -> argparse.Namespace:
     parser.add_argument("names", nargs="*", metavar="FAMILY|CASE", help=", ".join(FAMILIES))
     parser.add_argument("--sample", action="store_true")
     parser.add_argument("--list", action="store_true")
-    parser.add_argument("--against", metavar="COMMIT", help="run the charts of a commit, with today's RabbitMQ agent")
+    parser.add_argument("--against", metavar="COMMIT", help="run the charts of a commit, with today's RabbitMQ agent and pod program")
     options = parser.parse_args()
     if unknown := [name for name in options.names if name.partition(":")[0] not in FAMILIES]:
         parser.error(f"unknown family or case: {', '.join(unknown)}")
@@ -71,6 +72,9 @@ def prepare(work: Path, names: set[str], against: str | None, stack: ExitStack) 
         rendered = output([helm, "template", "r", charts / family.chart, "-n", "matrix", *(f"--set={it}" for it in family.values)])
         with (work / f"{family.name}.json").open("w") as file:
             subprocess.run([CI / "lint", "run", "-c", TO_JSON], input=rendered, text=True, stdout=file, check=True)
+    if any(f'"{POD_PROGRAM}"' in (work / f"{name}.json").read_text() for name in names):
+        # A build may replace it during the run.
+        os.environ["MIDSHIPS_POD_PROGRAM"] = str(shutil.copy(pod_program(), work / "midships-pod"))
     for name in {FAMILIES[name].image for name in names}:
         root = stack.enter_context(images.unpacked(name, work))
         configuration = json.loads(output(["skopeo", "inspect", "--config", f"oci:{images.built(name)}"]))

@@ -1,7 +1,7 @@
 """Runs the pods of rendered StatefulSets without Kubernetes: their volumes, containers, probes and preStop hooks.
 
 The calling process must have its own network and PID namespaces. Each pod gets a network namespace on a bridge there, and each container
-gets mount and PID namespaces with the files of a test bed image.
+gets mount and PID namespaces with the files of a test bed image. The hook image of a Redis pod holds only `pod_program()`.
 """
 
 from __future__ import annotations
@@ -22,11 +22,29 @@ from pathlib import Path
 from typing import Any
 from urllib.request import ProxyHandler, build_opener
 
+from scenarios.bed import program
+
 Object = dict[str, Any]
 DOMAIN = "matrix.svc.cluster.local"
 PASSWORD = "MatrixPassword0123456789"
 SUBNET = "10.77.0"
 HTTP = build_opener(ProxyHandler({}))
+POD_PROGRAM = "/midships-pod"
+
+
+def pod_program() -> Path:
+    """The binary that MIDSHIPS_POD_PROGRAM names, or else the last build."""
+    return Path(os.environ.get("MIDSHIPS_POD_PROGRAM") or program("midships-pod")).absolute()
+
+
+def descendants(process: int) -> list[int]:
+    """The children of a process, and theirs."""
+    children: list[int] = []
+    with suppress(OSError):
+        for task in Path(f"/proc/{process}/task").iterdir():
+            with suppress(OSError):
+                children += map(int, (task / "children").read_text().split())
+    return [it for child in children for it in (child, *descendants(child))]
 
 
 def wait_for(condition: Callable[[], object], seconds: float, every: float = 0.1) -> bool:
@@ -53,6 +71,16 @@ class Container:
     process: subprocess.Popen[bytes] | None = None
     is_ready: bool = False
 
+    @property
+    def places_program(self) -> bool:
+        """Whether it is an init container of the hook image."""
+        return POD_PROGRAM in self.spec.get("command", [])[:1]
+
+    @property
+    def root(self) -> Path:
+        """The files of its image."""
+        return self.pod.site.hook_image if self.places_program else self.pod.site.image
+
     def environment(self) -> dict[str, str]:
         """The variables of the image and of the pod."""
         fields = {"metadata.name": self.pod.name, "status.podIP": self.pod.address, "status.hostIP": f"{SUBNET}.1"}
@@ -70,14 +98,16 @@ class Container:
 
     def start(self) -> None:
         """Starts the command of the manifest. A container without one runs the hook program."""
-        site, root = self.pod.site, self.pod.site.image
+        site, root = self.pod.site, self.root
         mounts = [(self.pod.volume(mount["name"]), mount["mountPath"]) for mount in self.spec["volumeMounts"]]
+        mounts += [(pod_program(), POD_PROGRAM)] if self.places_program else []
         lines = [f"mount --bind {source} {root}{target}" for source, target in [*mounts, (site.hosts, "/etc/hosts")]]
         lines += [f"mount -t proc proc {root}/proc", f"mount -t tmpfs dev {root}/dev"]
         lines += [f"cp -a /dev/null /dev/zero /dev/random /dev/urandom /dev/fd /dev/stdout /dev/stderr {root}/dev"]
-        command = self.spec.get("command") or ["/midships-hook", *self.spec["args"]]
+        command = [*self.spec.get("command", ["/midships-hook"]), *self.spec.get("args", [])]
         variables = [f"{name}={value}" for name, value in self.environment().items()]
-        lines += [f"echo {self.pod.name} >/proc/sys/kernel/hostname", f"exec chroot {root} env -i {shlex.join([*variables, *command])}"]
+        entered = shlex.join([*variables, shutil.which("chroot") or "chroot", str(root), *command])
+        lines += [f"echo {self.pod.name} >/proc/sys/kernel/hostname", f"exec env -i {entered}"]
         isolate = ["unshare", "--mount", "--uts", "--pid", "--fork", "--kill-child"]
         with self.pod.log_file.open("ab") as log:
             words = [*self.pod.enter, *isolate, "sh", "-ec", "\n".join(lines)]
@@ -108,7 +138,7 @@ class Container:
         return False
 
     def supervise(self) -> None:
-        """Probes the container, and starts it again when it exits. It runs a liveness probe for its side effects only."""
+        """Probes the container, and starts it again when it exits. A failed liveness probe does not end it."""
         has_started, rounds = False, 0
         while not self.pod.is_ending.wait(2 if self.is_ready else 0.5):
             if self.process and self.process.poll() is not None:
@@ -121,14 +151,16 @@ class Container:
                 self.is_ready = self.passes(self.spec["readinessProbe"]) and not self.pod.is_ending.is_set()
 
     def signal(self, number: int) -> None:
-        """Sends a signal to process 1."""
+        """Sends a signal to process 1. Where that is the pod program, the server and the agent are stopped and continued with it."""
         self.is_ready = False
-        with suppress(ProcessLookupError):
-            if process := self.first_process():
-                os.kill(process, number)
+        if first := self.first_process():
+            is_for_all = self.pod.has_program and number in (signal.SIGSTOP, signal.SIGCONT)
+            for process in [first, *(descendants(first) if is_for_all else [])]:
+                with suppress(ProcessLookupError):
+                    os.kill(process, number)
 
     def stop(self) -> None:
-        """Runs the preStop hook, and sends SIGTERM."""
+        """Runs the preStop hook, if it has one, and sends SIGTERM."""
         self.is_ready = False
         if hook := self.spec.get("lifecycle", {}).get("preStop"):
             self.run(hook["exec"]["command"])
@@ -167,6 +199,16 @@ class Pod:
         return ["nsenter", "-t", str(self.network.pid if self.network else 0), "-n"]
 
     @property
+    def placers(self) -> list[Container]:
+        """Its init containers that run the pod program."""
+        return [it for spec in self.spec.get("initContainers", []) if (it := Container(self, spec)).places_program]
+
+    @property
+    def has_program(self) -> bool:
+        """Whether the pod program starts and watches its server."""
+        return bool(self.placers)
+
+    @property
     def is_ready(self) -> bool:
         """Whether a Service would send clients to it."""
         return bool(self.containers) and all(container.is_ready for container in self.containers)
@@ -202,6 +244,10 @@ class Pod:
         mac = f"02:00:00:00:00:{int(self.address.rpartition('.')[2]):02x}"
         ip(f"link add pod{link} master pods up type veth peer name eth0 address {mac} netns {self.network.pid}")
         ip(f"link set lo up\naddress add {self.address}/24 dev eth0\nlink set eth0 up", *self.enter)
+        for placer in self.placers:
+            placer.start()
+            if placer.process and placer.process.wait() != 0:
+                raise RuntimeError(f"the init container {placer.spec['name']} of {self.name} has failed: {self.log()[-500:]}")
         self.is_ending, self.containers = threading.Event(), [Container(self, spec) for spec in self.spec["containers"]]
         self.site.publish()
         self.kubelets = [threading.Thread(target=container.supervise, daemon=True) for container in self.containers]
@@ -239,7 +285,11 @@ class Site:
         # Each run has other addresses than the one that wrote the volumes.
         self.numbers = count(120 if home.name.startswith("case") else 20)
         self.hosts, self.pods = home / "hosts", dict[str, Pod]()
-        home.mkdir(parents=True)
+        self.hook_image = home / "hook-image"
+        for directory in ("dev", "etc", "proc"):
+            (self.hook_image / directory).mkdir(parents=True)
+        for file in ("etc/hosts", POD_PROGRAM[1:]):
+            (self.hook_image / file).touch()
         ip(f"link set lo up\nlink add pods up type bridge\naddress add {SUBNET}.1/24 dev pods")
         services = [it["metadata"]["name"] for it in objects if it["kind"] == "Service" and it["spec"].get("clusterIP") != "None"]
         for workload in (it for it in objects if it["kind"] == "StatefulSet"):
@@ -250,8 +300,9 @@ class Site:
                 if service:
                     pod.address = f"{SUBNET}.{1 + len(self.pods)}"
                     ip(f"address add {pod.address}/32 dev pods")
-                for mount in (mount for container in pod.spec["containers"] for mount in container["volumeMounts"]):
-                    (image / mount["mountPath"][1:]).mkdir(parents=True, exist_ok=True)
+                for container in [*pod.placers, *(Container(pod, it) for it in pod.spec["containers"])]:
+                    for mount in container.spec["volumeMounts"]:
+                        (container.root / mount["mountPath"][1:]).mkdir(parents=True, exist_ok=True)
         self.publish()
 
     def named(self, part: str) -> list[Pod]:

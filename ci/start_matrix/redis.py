@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import socket
 import time
 from contextlib import suppress
@@ -27,13 +28,16 @@ from .cases import (
     with_absence,
 )
 from .family import Family
-from .pods import PASSWORD, Pod, Site
+from .pods import PASSWORD, Pod, Site, wait_for
 
 PORT, SENTINEL_PORT = 6379, 26379
 # Version N has N keys, in a slot of the first shard.
 KEYS = ["{b}1", "{b}2"]
 NO_PERSISTENCE = "persistence.mode=None"
 NO_VOLUME = "persistence.storage.mode=EmptyDir"
+HISTORY, MASTER_SEEN = "midships-history", "midships-master-seen"
+# The longest time between two records of a server's history, in seconds.
+RECORD_PERIOD = 5
 
 
 class Refused(OSError):
@@ -69,6 +73,14 @@ def info(pod: Pod) -> dict[str, str]:
     return {}
 
 
+def position(file: Path) -> tuple[int, ...]:
+    """The epoch, the run and the offset on the last line of a marker file, or nothing."""
+    with suppress(OSError, ValueError, IndexError):
+        if found := json.loads(file.read_text().splitlines()[-1])["age"]["position"]:
+            return found["term"]["epoch"], found["term"]["run"], found["offset"]
+    return ()
+
+
 class Redis(Family):
     """What the topologies share."""
 
@@ -93,7 +105,7 @@ class Redis(Family):
         return int(fields.get("db0", "keys=0").split(",")[0][5:]) if fields.get("loading") == "0" else None
 
     def write(self, version: int) -> None:
-        """Also waits until the probes have seen the write."""
+        """Also waits until the pods have seen the write."""
 
         def is_written() -> bool:
             with suppress(OSError):
@@ -103,6 +115,10 @@ class Redis(Family):
         self.expect("the write succeeds", is_written)
         self.expect("all members are ready and have it", lambda: all(it.is_ready and self.stored(it) == version for it in self.members))
         self.expect("no AOF is being rewritten", lambda: all(info(it).get("aof_rewrite_in_progress") == "0" for it in self.members))
+        moment = time.time()
+        histories = [pod.data / HISTORY for pod in self.members if pod.has_program and (pod.data / HISTORY).exists()]
+        wait_for(lambda: all(file.stat().st_mtime > moment for file in histories), RECORD_PERIOD + 1)
+        # Up to chart 0.7, the probes write the marker files.
         for pod in self.members:
             for probe in ("livenessProbe", "readinessProbe"):
                 pod.containers[0].passes(pod.spec["containers"][0][probe])
@@ -207,8 +223,15 @@ class Sentinel(Redis):
         super().write(version)
         time.sleep(6)
 
+    def settle(self) -> None:
+        """A Sentinel records a position only once every current copy must have reached it."""
+        if self.members[0].has_program and not self.is_cache:
+            self.expect("the master has recorded a position", lambda: position(self.members[0].data / HISTORY))
+            last = position(self.members[0].data / HISTORY)
+            self.expect("the Sentinels have recorded it", lambda: all(position(it.data / MASTER_SEEN) >= last for it in self.others))
+
     def end(self, *, is_clean: bool) -> None:
-        """The Sentinels stop faster than a server's preStop hook runs."""
+        """The Sentinels stop faster than a master hands over."""
         if is_clean:
             self.site.end(self.others, is_clean=True)
         super().end(is_clean=is_clean)
@@ -224,7 +247,7 @@ class Sentinel(Redis):
         return DAMAGED in case.volumes and not (case.members[-1][1] == RUNNING and case.remembers)
 
     def can_give_up(self, case: Case) -> bool:
-        """A server that has joined runs no script that could wait."""
+        """A server that has joined waits for no other."""
         return case.members[-1][1] != RUNNING
 
 
@@ -300,7 +323,7 @@ class Cluster(Redis):
         call(self.members[0].address, "cluster failover")
 
     def end(self, *, is_clean: bool) -> None:
-        """The replica stops first, so that the master's preStop hook starts no switchover."""
+        """The replica stops first, so that the master starts no switchover."""
         if is_clean:
             self.site.end([pod for pod in self.members if info(pod).get("role") == "slave"], is_clean=True)
         super().end(is_clean=is_clean)

@@ -31,7 +31,7 @@ SNAPSHOT_AGE = 3600
 # How long a complete release may need to serve, on a busy machine.
 PATIENCE = 120
 # What a pod prints when an operator can give up a member, and `doctor` repeats.
-GIVE_UP = re.compile(r"sh /scripts/start-without\.sh .*$", re.MULTILINE)
+GIVE_UP = re.compile(r"(?:/scripts/midships-pod start-without|sh /scripts/start-without\.sh) .*$", re.MULTILINE)
 WAIT_ENDED = "[wait-ended]"
 
 
@@ -45,12 +45,12 @@ def copy(source: Path, target: Path) -> None:
 def take_snapshots(family: Family, seeds: Path) -> None:
     """Copies the volumes of the running members."""
     family.expect("all members are ready", lambda: all(pod.is_ready and family.stored(pod) == OLD for pod in family.members))
-    # The probes must have seen the new roles.
+    # The pods must have recorded the new roles.
     time.sleep(3)
     for pod in family.members:
 
         def is_copied(pod: Pod = pod) -> bool:
-            # A probe may rename a file meanwhile.
+            # The pod may rename a file meanwhile.
             with suppress(subprocess.CalledProcessError):
                 copy(pod.data, seeds / pod.name)
                 return True
@@ -77,6 +77,7 @@ def write_volumes(family: Family, seeds: Path, *, is_clean: bool) -> None:
             if family.has_snapshots:
                 take_snapshots(family, seeds / RESTORED)
             family.write(NEW)
+            family.settle()
         family.end(is_clean=is_clean)
         for pod in pods:
             copy(pod.data, seeds / kind / pod.name)
