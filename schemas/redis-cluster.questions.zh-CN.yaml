@@ -88,6 +88,13 @@ questions:
     description: "即使存在 Stream 也升级到 Redis 8.8 或 8.10。执行 XDEL 和 XTRIM 之后，这些版本可能写出自己无法再加载的文件（redis/redis#15808）。关闭时，此类升级会被拒绝。更改随升级生效，不重启任何 Pod。"
     group: "常规 – 专家"
     type: "boolean"
+  - variable: statusPort
+    label: "状态端口"
+    description: "服务器和 Sentinel 的 Pod 应答 kubelet 探针及彼此查询的端口。被 Sidecar 占用，或启用 hostNetwork 时被节点占用，则需更改。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
+    group: "常规 – 专家"
+    type: "int"
+    min: 1024
+    max: 65535
   - variable: shards.count
     label: "分片数"
     description: "分片数量，每个分片一个主节点。缩容时先迁出编号最大的分片的槽，再移除这些分片。更改会在线迁移槽：迁入新分片，或迁出将被移除的分片。"

@@ -77,6 +77,13 @@ questions:
     description: "即使存在 Stream 也升级到 Redis 8.8 或 8.10。执行 XDEL 和 XTRIM 之后，这些版本可能写出自己无法再加载的文件（redis/redis#15808）。关闭时，此类升级会被拒绝。更改随升级生效，不重启任何 Pod。"
     group: "常规 – 专家"
     type: "boolean"
+  - variable: statusPort
+    label: "状态端口"
+    description: "服务器和 Sentinel 的 Pod 应答 kubelet 探针及彼此查询的端口。被 Sidecar 占用，或启用 hostNetwork 时被节点占用，则需更改。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
+    group: "常规 – 专家"
+    type: "int"
+    min: 1024
+    max: 65535
   - variable: server.resources.requests.cpu
     label: "资源：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"

@@ -88,6 +88,13 @@ questions:
     description: "Upgrade to Redis 8.8 or 8.10 although streams exist. After XDEL and XTRIM, those versions can write files that they cannot load again (redis/redis#15808). When false, such an upgrade is refused. Changes apply without a restart."
     group: "General – Expert"
     type: "boolean"
+  - variable: statusPort
+    label: "Status port"
+    description: "Port on which server and Sentinel pods answer the kubelet's probes and each other. Change it if a sidecar uses it, or the node with hostNetwork. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    group: "General – Expert"
+    type: "int"
+    min: 1024
+    max: 65535
   - variable: shards.count
     label: "Shards"
     description: "Number of shards, each with one master. Scale-in migrates slots off the highest-numbered shards, then removes them. Changing this migrates slots online: to new shards, or off the shards being removed."

@@ -1072,5 +1072,9 @@ logFiles:
 # true, false.
 allowUnsafeStreams: false
 
+# Port on which server and Sentinel pods answer the kubelet's probes and each other. Change it if a sidecar
+# uses it, or the node with `hostNetwork`. Allowed: 1024 to 65535.
+statusPort: 9122
+
 # Global values of a parent chart: imageRegistry, imagePullSecrets and storageClass.
 global: {}

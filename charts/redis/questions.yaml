@@ -77,6 +77,13 @@ questions:
     description: "Upgrade to Redis 8.8 or 8.10 although streams exist. After XDEL and XTRIM, those versions can write files that they cannot load again (redis/redis#15808). When false, such an upgrade is refused. Changes apply without a restart."
     group: "General – Expert"
     type: "boolean"
+  - variable: statusPort
+    label: "Status port"
+    description: "Port on which server and Sentinel pods answer the kubelet's probes and each other. Change it if a sidecar uses it, or the node with hostNetwork. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
+    group: "General – Expert"
+    type: "int"
+    min: 1024
+    max: 65535
   - variable: server.resources.requests.cpu
     label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."

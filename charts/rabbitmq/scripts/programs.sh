@@ -21,24 +21,9 @@ needed_to() {
 [ "$1" = proxy ] || needed_to 'check the data volume and restore its permissions' cat chmod find id
 needed_to 'wait between attempts' sleep
 case "$1" in
-  redis | broker | rabbitmq) needed_to 'record the usage of the data volume' date df mv tail wc ;;
+  broker | rabbitmq) needed_to 'record the usage of the data volume' date df mv tail wc ;;
 esac
 case "$1" in
-  redis)
-    required cat rm sed tee
-    needed_to 'read the persistence mode, TLS settings, modules and roles' grep tr
-    needed_to 'check and repair the data files' cp find head ls sort stat sync touch
-    needed_to 'apply passwords and users' cut sha256sum
-    needed_to 'adapt to a lowered memory limit' head
-    needed_to 'reload certificates' readlink
-    [ -z "${MIDSHIPS_LOG_FILE_BYTES:-}" ] || needed_to 'write log files' mkdir mkfifo
-    ;;
-  sentinel)
-    required mkfifo rm sed
-    needed_to 'find and remember the master' cut date grep mkdir mv sha1sum stat sync touch tr wc
-    needed_to 'apply passwords' sha256sum
-    needed_to 'reload certificates' readlink
-    ;;
   broker | controller | name-server | proxy)
     required head sed
     needed_to 'limit the size of the logs' cut du find rm tail

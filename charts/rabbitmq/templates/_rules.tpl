@@ -767,7 +767,7 @@ ingress.tlsSecretName|no value
 {{- end }}
 {{- end }}
 
-{{/* The ConfigMap keys from which pins.sh compares the defaults with a volume. */}}
+{{/* The ConfigMap keys from which a pod compares the defaults with a volume. */}}
 {{- define "rabbitmq@0.8.0.pinFiles" -}}
 {{- $all := list }}
 {{- $defaulted := list }}

@@ -56,7 +56,7 @@
 {{- /* An evicted server without persistence may lose its keys. A data volume is not in the list, so it keeps its pod too. */}}
 {{- if eq .Values.persistence.mode "None" }}{{ $sections = omit $sections "server" }}{{ end }}
 {{- range $section := $sections }}
-{{- $_ := set $section.pod "annotations" (merge (dict) $section.pod.annotations (dict $key "home,logs,program,run,temporary,tmp")) }}
+{{- $_ := set $section.pod "annotations" (merge (dict) $section.pod.annotations (dict $key "home,logs,program,run,scripts,temporary,tmp")) }}
 {{- end }}
 {{- end }}
 {{- end }}

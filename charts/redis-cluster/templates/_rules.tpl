@@ -57,6 +57,22 @@ server.pod.terminationGracePeriodSeconds|{{ printf "%v s where %v s are needed"
 {{- end }}
 {{- end }}
 
+{{- define "redis-cluster@0.8.0.rule.status-port-is-free" -}}
+{{- if eq (printf "%v" (int $.Values.statusPort)) "6379" "6380" "9121" "16379" "16380" "26379" "26380" }}
+statusPort|{{ int $.Values.statusPort }}
+{{- end }}
+{{- range $index, $item := $.Values.server.pod.sidecars }}
+{{- if regexMatch (print "\"containerPort\":" (int $.Values.statusPort) "[^0-9]") (toJson $item.ports) }}
+server.pod.sidecars[{{ $index }}].ports|{{ printf "containerPort %v" (int $.Values.statusPort) }}
+{{- end }}
+{{- end }}
+{{- range $index, $item := $.Values.server.pod.initContainers }}
+{{- if and (eq (default "" $item.restartPolicy | toString) "Always") (regexMatch (print "\"containerPort\":" (int $.Values.statusPort) "[^0-9]") (toJson $item.ports)) }}
+server.pod.initContainers[{{ $index }}].ports|{{ printf "containerPort %v" (int $.Values.statusPort) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "redis-cluster@0.8.0.rule.deadline-covers-estimate" -}}
 {{- if and (ne (int $.Values.hook.deadlineSeconds) 0) (lt (int $.Values.hook.deadlineSeconds) (include "redis-cluster@0.8.0.estimateSeconds" $ | int)) }}
 hook.deadlineSeconds|{{ printf "%v s with an estimate of %v s" (int $.Values.hook.deadlineSeconds) (include "redis-cluster@0.8.0.estimateSeconds" $ | int) }}
@@ -588,7 +604,7 @@ outside.nodePorts|true without tls.secretName
 {{- end }}
 {{- end }}
 
-{{/* The ConfigMap keys from which pins.sh compares the defaults with a volume. */}}
+{{/* The ConfigMap keys from which a pod compares the defaults with a volume. */}}
 {{- define "redis-cluster@0.8.0.pinFiles" -}}
 {{- $all := list }}
 {{- $defaulted := list }}

@@ -1,5 +1,5 @@
 {{- include "redis-cluster@0.8.0.prepare" . -}}
-{{/* A server's configuration but for its password, and the scripts of its pod. */}}
+{{/* A server's configuration but for its password, and what the pod program reads. */}}
 {{/* The lines of `tuning.configuration` in the file below; takes the same. */}}
 {{- define "redis-cluster@0.8.0.namedSettings" }}
 {{- $left := ternary list ((print
@@ -56,7 +56,7 @@ databases {{ int .Values.tuning.databases }}
 io-threads {{ int .Values.tuning.threads }}
 {{- end }}
 appendonly {{ ternary "yes" "no" (eq (include "redis-cluster@0.8.0.hasAppendOnlyFile" .) "yes") }}
-# A file whose end is damaged is repaired by the start script, which keeps it.
+# A file whose end is damaged is repaired by the pod program, which keeps it.
 aof-load-truncated no
 {{- if .online }}
 {{- if not (hasKey .Values.tuning.configuration "repl-diskless-sync-delay") }}
@@ -114,76 +114,28 @@ zset-max-ziplist-value {{ int .Values.tuning.compactSortedSetBytes }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "name" (print (include "redis-cluster@0.8.0.fullName" $) "-scripts")) $) | nindent 2 }}
-data:
-  namespace: {{ .Release.Namespace | quote }}
-  {{- include "redis-cluster@0.8.0.pinFiles" . | nindent 2 }}
-  programs.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/programs.sh" | trimSuffix "\n") "    ${1}" }}
-  aof.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/aof.sh" | trimSuffix "\n") "    ${1}" }}
-  cli.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/cli.sh" | trimSuffix "\n") "    ${1}" }}
-  logs.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/logs.sh" | trimSuffix "\n") "    ${1}" }}
-  memory.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/memory.sh" | trimSuffix "\n") "    ${1}" }}
-  modules.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/modules.sh" | trimSuffix "\n") "    ${1}" }}
-  namespace.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/namespace.sh" | trimSuffix "\n") "    ${1}" }}
-  pins.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/pins.sh" | trimSuffix "\n") "    ${1}" }}
-  salvage.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/salvage.sh" | trimSuffix "\n") "    ${1}" }}
-  site.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/site.sh" | trimSuffix "\n") "    ${1}" }}
-  users.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/users.sh" | trimSuffix "\n") "    ${1}" }}
-  volume.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/volume.sh" | trimSuffix "\n") "    ${1}" }}
-  certificates.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/certificates.sh" | trimSuffix "\n") "    ${1}" }}
-  cluster.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/cluster.sh" | trimSuffix "\n") "    ${1}" }}
-  data.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/data.sh" | trimSuffix "\n") "    ${1}" }}
-  exporter.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/exporter.sh" | trimSuffix "\n") "    ${1}" }}
-  gate.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/gate.sh" | trimSuffix "\n") "    ${1}" }}
-  leave.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/leave.sh" | trimSuffix "\n") "    ${1}" }}
-  meet.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/meet.sh" | trimSuffix "\n") "    ${1}" }}
-  probe.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/probe.sh" | trimSuffix "\n") "    ${1}" }}
-  repair.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/repair.sh" | trimSuffix "\n") "    ${1}" }}
-  return.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/return.sh" | trimSuffix "\n") "    ${1}" }}
-  absence.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/absence.sh" | trimSuffix "\n") "    ${1}" }}
-  server.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/server.sh" | trimSuffix "\n") "    ${1}" }}
-  start.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/start.sh" | trimSuffix "\n") "    ${1}" }}
-  start-without.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/start-without.sh" | trimSuffix "\n") "    ${1}" }}
----
-apiVersion: v1
-kind: ConfigMap
-metadata:
   {{- include "redis-cluster@0.8.0.metadata" (merge (dict "name" (print (include "redis-cluster@0.8.0.fullName" $) "-configuration")) $) | nindent 2 }}
 data:
   redis.conf: |
     {{- include "redis-cluster@0.8.0.configuration" (merge (dict "online" true) $) | trim | nindent 4 }}
+  {{- include "redis-cluster@0.8.0.pinFiles" . | nindent 2 }}
   {{- if and .Values.restore.enabled (include "redis-cluster@0.8.0.implied" . | fromYaml).hasUsers (ne (include "redis-cluster@0.8.0.siteRole" .) "Standby") }}
   await-restore: "true"
   {{- end }}
   {{- if eq (include "redis-cluster@0.8.0.siteRole" .) "Standby" }}
   standby: "true"
   {{- end }}
+  # For a volume that belongs to a standby. Its server is an ordinary replica of the feeder. It stores a base before it drops its data,
+  # and waits while the feeder sends the bases of the other shards.
+  standby.conf: |
+    cluster-enabled no
+    replicaof {{ include "redis-cluster@0.8.0.fullName" $ }}-feeder 6390
+    replica-read-only yes
+    repl-diskless-load disabled
+    repl-timeout 86400
+    appendonly no
+    save ""
+    save 300 1
   # Whom a server looks for that has got a new address.
   servers: |
     {{- range $shard := until (int .Values.shards.count) }}

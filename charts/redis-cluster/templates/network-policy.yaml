@@ -41,6 +41,7 @@ spec:
       ports:
         - port: 16379
         - port: 16380
+        - port: {{ int .Values.statusPort }}
 ---
 {{- if or .Values.outside.loadBalancers .Values.outside.nodePorts }}
 # Who comes from outside has the address of a node here, or one that nobody knows before.

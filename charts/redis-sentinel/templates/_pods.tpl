@@ -131,36 +131,15 @@ spec:
       readOnly: true
 {{- end }}
 
-{{/* The init container that writes the exporter's password file. */}}
-{{- define "redis-sentinel@0.8.0.exporterPasswordContainer" -}}
-# The exporter does not start without its file.
-- name: metrics-password
-  image: {{ include "redis-sentinel@0.8.0.serverImage" . | quote }}
-  imagePullPolicy: {{ .Values.server.image.pullPolicy }}
-  command: ["sh", "/scripts/exporter.sh"]
-  resources:
-    {{- include "redis-sentinel@0.8.0.resources" .Values.metrics.resources | nindent 4 }}
-  securityContext:
-    {{- include "redis-sentinel@0.8.0.containerSecurityContext" $.security | nindent 4 }}
-  volumeMounts:
-    - name: run
-      mountPath: /run/redis
-    - name: scripts
-      mountPath: /scripts
-      readOnly: true
-    - name: password
-      mountPath: /config/password
-      readOnly: true
-{{- end }}
-
 {{/* The init container that gives a HostPath directory to the user of the server. */}}
 {{- define "redis-sentinel@0.8.0.ownerContainer" -}}
 # The kubelet makes the directory for root; only root may hand it over to the user of the server.
 - name: owner
-  image: {{ $.ownerImage | quote }}
-  imagePullPolicy: {{ $.pullPolicy }}
-  command: ["chown", "{{ coalesce $.security.container.runAsUser $.security.pod.runAsUser $.user | int64 }}:{{ coalesce
-      $.security.container.runAsGroup $.security.pod.runAsGroup $.user | int64 }}", "/data"]
+  image: {{ include "redis-sentinel@0.8.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+  imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
+  command: ["/midships-pod"]
+  args: ["own", "{{ coalesce $.security.container.runAsUser $.security.pod.runAsUser 999 | int64 }}:{{ coalesce
+      $.security.container.runAsGroup $.security.pod.runAsGroup 999 | int64 }}"]
   env:
     - name: MIDSHIPS_POD_NAME
       valueFrom:
@@ -234,7 +213,31 @@ spec:
       {{- end }}
 {{- end }}
 
-{{/* What the scripts of servers and Sentinels read about the release. */}}
+{{/* The init container that copies the pod program into the volume `scripts`. */}}
+{{- define "redis-sentinel@0.8.0.programContainer" -}}
+- name: program
+  image: {{ include "redis-sentinel@0.8.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+  imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
+  command: ["/midships-pod"]
+  args: ["place", "/scripts"]
+  terminationMessagePolicy: FallbackToLogsOnError
+  resources:
+    {{- include "redis-sentinel@0.8.0.resources" $.resources | nindent 4 }}
+  securityContext:
+    {{- include "redis-sentinel@0.8.0.containerSecurityContext" $.security | nindent 4 }}
+  volumeMounts:
+    - name: scripts
+      mountPath: /scripts
+    {{- if $.writesPassword }}
+    - name: run
+      mountPath: /run/redis
+    - name: password
+      mountPath: /config/password
+      readOnly: true
+    {{- end }}
+{{- end }}
+
+{{/* What the pod program of servers and Sentinels reads about the release. */}}
 {{- define "redis-sentinel@0.8.0.sentinelEnvironment" -}}
 - name: MIDSHIPS_DOMAIN
   value: {{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
@@ -245,11 +248,6 @@ spec:
 # Until a failover must have come about, if one can.
 - name: MIDSHIPS_PATIENCE_SECONDS
   value: {{ add 30 (div (int .Values.sentinels.downAfterMilliseconds) 1000) | quote }}
-{{- if include "redis-sentinel@0.8.0.siteRole" . }}
-# Restarts pods whose background scripts are from a chart without standby support.
-- name: MIDSHIPS_HAS_SITES
-  value: "true"
-{{- end }}
 {{- end }}
 
 {{/* The constraints that spread a component over zones, and the user's $.constraints for the pods with $.peers. */}}

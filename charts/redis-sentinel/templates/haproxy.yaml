@@ -7,7 +7,7 @@ global
   # From the moment at which it is told to stop.
   hard-stop-after 20s
   {{- if include "redis-sentinel@0.8.0.passwordSecret" . }}
-  # For the script of this pod, which tells it of a new password.
+  # For the pod program, which tells it of a new password.
   stats socket ipv4@127.0.0.1:9999 level admin
   {{- end }}
 defaults
@@ -290,7 +290,9 @@ spec:
         {{- include "redis-sentinel@0.8.0.podSecurityContext" $security | nindent 8 }}
       {{- include "redis-sentinel@0.8.0.affinity" (merge (dict "peers" "midships/component: haproxy" "pod" $.Values.haproxy.pod) $) }}
       terminationGracePeriodSeconds: 40
-      {{- if $.Values.haproxy.pod.initContainers }}
+      initContainers:
+        {{- include "redis-sentinel@0.8.0.programContainer" (merge (dict "resources" $.Values.haproxy.resources "security" $security) $) | nindent 8 }}
+      {{- if false }}
       initContainers:
       {{- end }}
         {{- range $.Values.haproxy.pod.initContainers }}
@@ -300,7 +302,17 @@ spec:
         - name: haproxy
           image: {{ include "redis-sentinel@0.8.0.image" (dict "root" . "image" .Values.haproxy.image) | quote }}
           imagePullPolicy: {{ .Values.haproxy.image.pullPolicy }}
-          command: ["sh", "/scripts/haproxy.sh"]
+          command: ["/scripts/midships-pod", "run", "haproxy"]
+          env:
+            - name: MIDSHIPS_POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: MIDSHIPS_ROLE
+              value: haproxy
+            # As rendered, so that a pod notices when it was copied to another namespace.
+            - name: MIDSHIPS_NAMESPACE
+              value: {{ $.Release.Namespace | quote }}
           lifecycle:
             preStop:
               exec:
@@ -364,8 +376,8 @@ spec:
         {{- end }}
       volumes:
         - name: scripts
-          configMap:
-            name: {{ $full }}-scripts
+          emptyDir:
+            sizeLimit: 128Mi
         - name: configuration
           configMap:
             name: {{ $name }}

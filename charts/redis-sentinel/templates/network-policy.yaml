@@ -32,6 +32,14 @@ spec:
       ports:
         - port: 6379
         - port: 6380
+    - from:
+        - podSelector:
+            matchLabels:
+              midships/cluster: {{ include "redis-sentinel@0.8.0.fullName" . }}
+            matchExpressions:
+              - {key: midships/component, operator: In, values: [server, sentinel]}
+      ports:
+        - port: {{ int .Values.statusPort }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -64,6 +72,14 @@ spec:
       ports:
         - port: 26379
         - port: 26380
+    - from:
+        - podSelector:
+            matchLabels:
+              midships/cluster: {{ include "redis-sentinel@0.8.0.fullName" . }}
+            matchExpressions:
+              - {key: midships/component, operator: In, values: [server, sentinel]}
+      ports:
+        - port: {{ int .Values.statusPort }}
 {{- if .Values.haproxy.enabled }}
 ---
 apiVersion: networking.k8s.io/v1

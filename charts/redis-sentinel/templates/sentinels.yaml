@@ -4,7 +4,6 @@
 {{- define "redis-sentinel@0.8.0.sentinelTemplate" }}
     {{- $scraped := and .Values.metrics.enabled (or .Values.sentinels.metrics .Values.alerts.enabled) }}
     {{- $exporterSignsIn := and $scraped (include "redis-sentinel@0.8.0.passwordSecret" .) }}
-    {{- $hasInit := or $exporterSignsIn (eq .Values.sentinels.storage.mode "HostPath") }}
     metadata:
       labels:
         {{- include "redis-sentinel@0.8.0.podLabels" . | nindent 8 }}
@@ -32,43 +31,14 @@
       {{- include "redis-sentinel@0.8.0.resolveSecurity" $security }}
       securityContext:
         {{- include "redis-sentinel@0.8.0.podSecurityContext" $security | nindent 8 }}
-      {{- $isRare := not (or $.Values.sentinels.pod.livenessProbe $.Values.sentinels.pod.readinessProbe) }}
-      {{- if $hasInit }}
       initContainers:
-      {{- end }}
-      {{- if $exporterSignsIn }}
-        {{- include "redis-sentinel@0.8.0.exporterPasswordContainer" (merge (dict "security" $security) $) | nindent 8 }}
-      {{- end }}
       {{- if eq .Values.sentinels.storage.mode "HostPath" }}
-        # The kubelet makes the directory for root; only root may hand it over to the user of the Sentinel.
-        - name: owner
-          image: {{ include "redis-sentinel@0.8.0.serverImage" . | quote }}
-          imagePullPolicy: {{ .Values.server.image.pullPolicy }}
-          command: ["chown", "{{ coalesce $security.container.runAsUser $security.pod.runAsUser 999 | int64 }}:{{ coalesce
-              $security.container.runAsGroup $security.pod.runAsGroup 999 | int64 }}", "/data"]
-          env:
-            - name: MIDSHIPS_POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-          resources:
-            {{- include "redis-sentinel@0.8.0.resources" .Values.sentinels.resources | nindent 12 }}
-          securityContext:
-            runAsNonRoot: false
-            runAsUser: 0
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-              add:
-                - CHOWN
-          volumeMounts:
-            - name: data
-              mountPath: /data
-              subPathExpr: "{{ .Release.Namespace }}/$(MIDSHIPS_POD_NAME)"
+        {{- include "redis-sentinel@0.8.0.ownerContainer" (merge (dict "resources" $.Values.sentinels.resources "security" $security) $) | nindent 8 }}
       {{- end }}
-      {{- if and $.Values.sentinels.pod.initContainers (not $hasInit) }}
+        {{- include "redis-sentinel@0.8.0.programContainer"
+            (merge (dict "resources" $.Values.sentinels.resources "writesPassword" $exporterSignsIn "security" $security) $) |
+            nindent 8 }}
+      {{- if false }}
       initContainers:
       {{- end }}
         {{- range $.Values.sentinels.pod.initContainers }}
@@ -80,21 +50,20 @@
         - name: sentinel
           image: {{ include "redis-sentinel@0.8.0.serverImage" . | quote }}
           imagePullPolicy: {{ .Values.server.image.pullPolicy }}
-          command: ["sh", "/scripts/sentinel.sh"]
+          command: ["/scripts/midships-pod", "run", "sentinel"]
           env:
             - name: MIDSHIPS_POD_NAME
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: MIDSHIPS_ROLE
+              value: sentinel
+            # As rendered, so that a pod notices when it was copied to another namespace.
+            - name: MIDSHIPS_NAMESPACE
+              value: {{ $.Release.Namespace | quote }}
+            - name: MIDSHIPS_STATUS_PORT
+              value: {{ int $.Values.statusPort | quote }}
             {{- include "redis-sentinel@0.8.0.sentinelEnvironment" $ | nindent 12 }}
-            {{- if $isRare }}
-            - name: MIDSHIPS_RARE_PROBES
-              value: "true"
-            {{- end }}
-            {{- if $scraped }}
-            - name: MIDSHIPS_EXPORTER
-              value: "true"
-            {{- end }}
           ports:
             {{- if not $.Values.tls.enforced }}
             - name: sentinel
@@ -104,43 +73,36 @@
             - name: sentinel-tls
               containerPort: 26380
             {{- end }}
+            - name: status
+              containerPort: {{ int $.Values.statusPort }}
           startupProbe:
-            exec:
-              command: ["sh", "/scripts/sentinel-probe.sh"]
+            httpGet:
+              path: /alive
+              port: status
             periodSeconds: 1
             timeoutSeconds: 5
             failureThreshold: {{ mul 2 60 }}
           readinessProbe:
-            exec:
-              command: ["sh", "/scripts/sentinel-probe.sh"]
-            {{- if $isRare }}
-            periodSeconds: 10
-            timeoutSeconds: 10
-            failureThreshold: 1
-            {{- else }}
+            httpGet:
+              path: /ready
+              port: status
             {{- with $.Values.sentinels.pod.readinessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 5 "timeoutSeconds" 5 "failureThreshold" 3) | toYaml | nindent 12 }}
             {{- else }}
-            periodSeconds: 5
+            periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
             {{- end }}
-            {{- end }}
           livenessProbe:
-            exec:
-              command: ["sh", "/scripts/sentinel-probe.sh"]
-            {{- if $isRare }}
-            periodSeconds: 30
-            timeoutSeconds: 25
-            failureThreshold: 3
-            {{- else }}
+            httpGet:
+              path: /alive
+              port: status
             {{- with $.Values.sentinels.pod.livenessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 5 "failureThreshold" 6) | toYaml | nindent 12 }}
             {{- else }}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-            {{- end }}
             {{- end }}
           resources:
             {{- include "redis-sentinel@0.8.0.resources" .Values.sentinels.resources | nindent 12 }}
@@ -193,8 +155,8 @@
           emptyDir:
             sizeLimit: 16Mi
         - name: scripts
-          configMap:
-            name: {{ include "redis-sentinel@0.8.0.fullName" . }}-scripts
+          emptyDir:
+            sizeLimit: 128Mi
         - name: configuration
           configMap:
             name: {{ include "redis-sentinel@0.8.0.fullName" . }}-configuration
@@ -270,6 +232,8 @@ spec:
       port: 26380
       targetPort: 26380
     {{- end }}
+    - name: status
+      port: {{ int $.Values.statusPort }}
 {{- range $number := until (int .Values.sentinels.count) }}
 ---
 # Before 6.2, its address is how others know the Sentinel: it outlives the pod.

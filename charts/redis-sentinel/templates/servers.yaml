@@ -25,22 +25,15 @@
       {{- include "redis-sentinel@0.8.0.resolveSecurity" $security }}
       securityContext:
         {{- include "redis-sentinel@0.8.0.podSecurityContext" $security | nindent 8 }}
-      {{- $isOnHost := eq .Values.persistence.storage.mode "HostPath" }}
       {{- $exporterSignsIn := and .Values.metrics.enabled (include "redis-sentinel@0.8.0.passwordSecret" .) }}
-      {{- $isRare := not (or $.Values.server.pod.livenessProbe $.Values.server.pod.readinessProbe $exporterSignsIn
-            $.Values.authentication.users $.Values.authentication.usersSecretName) }}
-      {{- if or $isOnHost $exporterSignsIn }}
       initContainers:
+      {{- if eq .Values.persistence.storage.mode "HostPath" }}
+        {{- include "redis-sentinel@0.8.0.ownerContainer" (merge (dict "resources" $.Values.server.resources "security" $security) $) | nindent 8 }}
       {{- end }}
-      {{- if $isOnHost }}
-        {{- include "redis-sentinel@0.8.0.ownerContainer" (merge (dict "ownerImage" (include "redis-sentinel@0.8.0.serverImage" $)
-                "pullPolicy" $.Values.server.image.pullPolicy "resources" $.Values.server.resources "user" 999
-                "security" $security) $) | nindent 8 }}
-      {{- end }}
-      {{- if $exporterSignsIn }}
-        {{- include "redis-sentinel@0.8.0.exporterPasswordContainer" (merge (dict "security" $security) $) | nindent 8 }}
-      {{- end }}
-      {{- if and $.Values.server.pod.initContainers (not (or $isOnHost $exporterSignsIn)) }}
+        {{- include "redis-sentinel@0.8.0.programContainer"
+            (merge (dict "resources" $.Values.server.resources "writesPassword" $exporterSignsIn "security" $security) $) |
+            nindent 8 }}
+      {{- if false }}
       initContainers:
       {{- end }}
         {{- range $.Values.server.pod.initContainers }}
@@ -88,21 +81,25 @@
         - name: server
           image: {{ include "redis-sentinel@0.8.0.serverImage" . | quote }}
           imagePullPolicy: {{ .Values.server.image.pullPolicy }}
-          command: ["sh", "/scripts/start.sh"]
+          command: ["/scripts/midships-pod", "run", "sentinel-server"]
           env:
             - name: MIDSHIPS_POD_NAME
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: MIDSHIPS_ROLE
+              value: sentinel-server
+            # As rendered, so that a pod notices when it was copied to another namespace.
+            - name: MIDSHIPS_NAMESPACE
+              value: {{ $.Release.Namespace | quote }}
+            - name: MIDSHIPS_STATUS_PORT
+              value: {{ int $.Values.statusPort | quote }}
+            # For hook Jobs, whose values may be newer than the pod.
             - name: MIDSHIPS_KEEPS
               value: {{ ternary "nothing"
                   (ternary "append-only" "snapshots" (eq (include "redis-sentinel@0.8.0.hasAppendOnlyFile" .) "yes"))
                   (eq .Values.persistence.mode "None") }}
             {{- include "redis-sentinel@0.8.0.sentinelEnvironment" $ | nindent 12 }}
-            {{- if $isRare }}
-            - name: MIDSHIPS_RARE_PROBES
-              value: "true"
-            {{- end }}
             {{- if .Values.logFiles.enabled }}
             - name: MIDSHIPS_LOG_FILE_BYTES
               value: {{ mul .Values.logFiles.sizeMegabytes 262144 | quote }}
@@ -123,32 +120,30 @@
             - name: tls
               containerPort: 6380
             {{- end }}
+            - name: status
+              containerPort: {{ int $.Values.statusPort }}
           startupProbe:
-            exec:
-              command: ["sh", "/scripts/probe.sh", "started"]
+            httpGet:
+              path: /alive
+              port: status
             periodSeconds: 1
             timeoutSeconds: 5
             failureThreshold: {{ mul 5 (div (add (int .Values.server.pod.startupSeconds) 4) 5) }}
-          # At once: a replica that is getting its data must not count as a server that another one may be missed for.
           readinessProbe:
-            exec:
-              command: ["sh", "/scripts/probe.sh", "ready"]
+            httpGet:
+              path: /ready
+              port: status
             {{- with $.Values.server.pod.readinessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 5 "timeoutSeconds" 5 "failureThreshold" 1) | toYaml | nindent 12 }}
             {{- else }}
-            periodSeconds: 5
+            periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 1
             {{- end }}
-          # A command that takes long keeps the server from answering; to kill it for that would cost more than to wait.
           livenessProbe:
-            exec:
-              command: ["sh", "/scripts/probe.sh", "alive"]
-            {{- if $isRare }}
-            periodSeconds: 30
-            timeoutSeconds: 30
-            failureThreshold: 7
-            {{- else }}
+            httpGet:
+              path: /alive
+              port: status
             {{- with $.Values.server.pod.livenessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 18) | toYaml | nindent 12 }}
             {{- else }}
@@ -156,12 +151,6 @@
             timeoutSeconds: 10
             failureThreshold: 18
             {{- end }}
-            {{- end }}
-          # Another one is the master before this one stops.
-          lifecycle:
-            preStop:
-              exec:
-                command: ["sh", "/scripts/leave.sh"]
           resources:
             {{- include "redis-sentinel@0.8.0.resources" .Values.server.resources | nindent 12 }}
           securityContext:
@@ -216,8 +205,8 @@
           emptyDir:
             sizeLimit: 64Mi
         - name: scripts
-          configMap:
-            name: {{ include "redis-sentinel@0.8.0.fullName" . }}-scripts
+          emptyDir:
+            sizeLimit: 128Mi
         - name: configuration
           configMap:
             name: {{ include "redis-sentinel@0.8.0.fullName" . }}-configuration
@@ -293,6 +282,8 @@ spec:
       port: 6380
       targetPort: 6380
     {{- end }}
+    - name: status
+      port: {{ int $.Values.statusPort }}
 {{- range $number := until (add (int .Values.servers.replicas) 1 | int) }}
 ---
 # Before 6.2, its address is how others know the server: it outlives the pod. It is there for newer ones too, which may have been older.

@@ -94,7 +94,7 @@ limits:
 {{- with get .midships.versions (toString .Values.version) }}{{ toYaml . }}{{ end }}
 {{- end }}
 
-{{/* The module lines of redis.conf. modules.sh expands the comment, because only the image knows its modules. */}}
+{{/* The module lines of redis.conf. The pod program expands the comment, because only the image knows its modules. */}}
 {{- define "redis@0.8.0.moduleSettings" }}
 {{- $bundled := .Values.tuning.bundledModules | default "Auto" }}
 {{- if or (eq $bundled "Enabled") (and (eq $bundled "Auto") (include "redis@0.8.0.implied" . | fromYaml).loadsBundledModules) }}
@@ -104,7 +104,7 @@ limits:
 loadmodule {{ . }}
 {{- end }}
 {{- end }}
-{{/* The disabled commands, each with its variants. users.sh adds the passwords to the user comments. */}}
+{{/* The disabled commands, each with its variants. The pod program adds the passwords to the user comments. */}}
 {{- define "redis@0.8.0.accessSettings" }}
 {{- $variants := dict "EVAL" (list "EVAL" "EVALSHA") "FCALL" (list) }}
 {{- if (include "redis@0.8.0.implied" . | fromYaml).hasFunctions }}

@@ -131,36 +131,15 @@ spec:
       readOnly: true
 {{- end }}
 
-{{/* The init container that writes the exporter's password file. */}}
-{{- define "redis@0.8.0.exporterPasswordContainer" -}}
-# The exporter does not start without its file.
-- name: metrics-password
-  image: {{ include "redis@0.8.0.serverImage" . | quote }}
-  imagePullPolicy: {{ .Values.server.image.pullPolicy }}
-  command: ["sh", "/scripts/exporter.sh"]
-  resources:
-    {{- include "redis@0.8.0.resources" .Values.metrics.resources | nindent 4 }}
-  securityContext:
-    {{- include "redis@0.8.0.containerSecurityContext" $.security | nindent 4 }}
-  volumeMounts:
-    - name: run
-      mountPath: /run/redis
-    - name: scripts
-      mountPath: /scripts
-      readOnly: true
-    - name: password
-      mountPath: /config/password
-      readOnly: true
-{{- end }}
-
 {{/* The init container that gives a HostPath directory to the user of the server. */}}
 {{- define "redis@0.8.0.ownerContainer" -}}
 # The kubelet makes the directory for root; only root may hand it over to the user of the server.
 - name: owner
-  image: {{ $.ownerImage | quote }}
-  imagePullPolicy: {{ $.pullPolicy }}
-  command: ["chown", "{{ coalesce $.security.container.runAsUser $.security.pod.runAsUser $.user | int64 }}:{{ coalesce
-      $.security.container.runAsGroup $.security.pod.runAsGroup $.user | int64 }}", "/data"]
+  image: {{ include "redis@0.8.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+  imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
+  command: ["/midships-pod"]
+  args: ["own", "{{ coalesce $.security.container.runAsUser $.security.pod.runAsUser 999 | int64 }}:{{ coalesce
+      $.security.container.runAsGroup $.security.pod.runAsGroup 999 | int64 }}"]
   env:
     - name: MIDSHIPS_POD_NAME
       valueFrom:
@@ -232,6 +211,30 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+{{- end }}
+
+{{/* The init container that copies the pod program into the volume `scripts`. */}}
+{{- define "redis@0.8.0.programContainer" -}}
+- name: program
+  image: {{ include "redis@0.8.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+  imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
+  command: ["/midships-pod"]
+  args: ["place", "/scripts"]
+  terminationMessagePolicy: FallbackToLogsOnError
+  resources:
+    {{- include "redis@0.8.0.resources" $.resources | nindent 4 }}
+  securityContext:
+    {{- include "redis@0.8.0.containerSecurityContext" $.security | nindent 4 }}
+  volumeMounts:
+    - name: scripts
+      mountPath: /scripts
+    {{- if $.writesPassword }}
+    - name: run
+      mountPath: /run/redis
+    - name: password
+      mountPath: /config/password
+      readOnly: true
+    {{- end }}
 {{- end }}
 
 {{/* The constraints that spread a component over zones, and the user's $.constraints for the pods with $.peers. */}}

@@ -1,5 +1,5 @@
 {{- include "redis@0.8.0.prepare" . -}}
-{{/* A server's configuration but for its password, and the scripts of its pod. */}}
+{{/* A server's configuration but for its password, and what the pod program reads. */}}
 {{/* The lines of `tuning.configuration` in the file below; takes the same. */}}
 {{- define "redis@0.8.0.namedSettings" }}
 {{- $left := ternary list ((print
@@ -40,7 +40,7 @@ databases {{ int .Values.tuning.databases }}
 io-threads {{ int .Values.tuning.threads }}
 {{- end }}
 appendonly {{ ternary "yes" "no" (eq (include "redis@0.8.0.hasAppendOnlyFile" .) "yes") }}
-# A file whose end is damaged is repaired by the start script, which keeps it.
+# A file whose end is damaged is repaired by the pod program, which keeps it.
 aof-load-truncated no
 {{- if .online }}
 {{- if include "redis@0.8.0.hasSnapshots" . }}
@@ -87,60 +87,11 @@ zset-max-ziplist-value {{ int .Values.tuning.compactSortedSetBytes }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis@0.8.0.metadata" (merge (dict "name" (print (include "redis@0.8.0.fullName" $) "-scripts")) $) | nindent 2 }}
-data:
-  namespace: {{ .Release.Namespace | quote }}
-  {{- include "redis@0.8.0.pinFiles" . | nindent 2 }}
-  programs.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/programs.sh" | trimSuffix "\n") "    ${1}" }}
-  aof.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/aof.sh" | trimSuffix "\n") "    ${1}" }}
-  cli.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/cli.sh" | trimSuffix "\n") "    ${1}" }}
-  logs.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/logs.sh" | trimSuffix "\n") "    ${1}" }}
-  memory.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/memory.sh" | trimSuffix "\n") "    ${1}" }}
-  modules.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/modules.sh" | trimSuffix "\n") "    ${1}" }}
-  namespace.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/namespace.sh" | trimSuffix "\n") "    ${1}" }}
-  pins.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/pins.sh" | trimSuffix "\n") "    ${1}" }}
-  salvage.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/salvage.sh" | trimSuffix "\n") "    ${1}" }}
-  standby.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/standby.sh" | trimSuffix "\n") "    ${1}" }}
-  users.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/users.sh" | trimSuffix "\n") "    ${1}" }}
-  volume.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/volume.sh" | trimSuffix "\n") "    ${1}" }}
-  certificates.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/certificates.sh" | trimSuffix "\n") "    ${1}" }}
-  data.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/data.sh" | trimSuffix "\n") "    ${1}" }}
-  exporter.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/exporter.sh" | trimSuffix "\n") "    ${1}" }}
-  gate.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/gate.sh" | trimSuffix "\n") "    ${1}" }}
-  haproxy.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/haproxy.sh" | trimSuffix "\n") "    ${1}" }}
-  probe.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/probe.sh" | trimSuffix "\n") "    ${1}" }}
-  repair.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/repair.sh" | trimSuffix "\n") "    ${1}" }}
-  server.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/server.sh" | trimSuffix "\n") "    ${1}" }}
-  start.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/start.sh" | trimSuffix "\n") "    ${1}" }}
----
-apiVersion: v1
-kind: ConfigMap
-metadata:
   {{- include "redis@0.8.0.metadata" (merge (dict "name" (print (include "redis@0.8.0.fullName" $) "-configuration")) $) | nindent 2 }}
 data:
   redis.conf: |
     {{- include "redis@0.8.0.configuration" (merge (dict "online" true) $) | trim | nindent 4 }}
+  {{- include "redis@0.8.0.pinFiles" . | nindent 2 }}
   {{- if and .Values.restore.enabled (include "redis@0.8.0.implied" . | fromYaml).hasUsers (ne (include "redis@0.8.0.siteRole" .) "Standby") }}
   await-restore: "true"
   {{- end }}

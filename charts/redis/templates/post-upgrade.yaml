@@ -101,7 +101,7 @@ rules:
   {{- $disabled := list }}
   {{- $isNewChart := false }}
   {{- with dig "data" "desired.json" "" $.midships.installed }}{{ $isNewChart = ne (fromJson .).chartVersion "0.8.0" }}{{ end }}
-  {{- $rendering := dict "keepsPods" (or $isOffline $isNewChart (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
+  {{- $rendering := dict "keepsPods" (or $isOffline $isNewChart (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") true | empty | not) }}
   {{- if $.Values.server.resizeInPlace }}
   {{- $_ := set (set $rendering "keepsPods" true) "resizesPods" true }}
   - apiGroups: [""]
@@ -164,6 +164,14 @@ rules:
   {{- include "redis@0.8.0.passwordJobRules" (merge (dict "name" $name) $) }}
   {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
   {{- $_ := set $rendering "disabledJobs" . }}
+  {{- end }}
+  {{- if not $.midships.isLive }}
+  {{- $_ := set $rendering "oldScripts" (print $name "-scripts") }}
+  # To delete the scripts of pods of 0.7 and older once none is left.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-scripts"]
+    verbs: [get, delete]
   {{- end }}
   {{- if or $.Values.haproxy.enabled (include "redis@0.8.0.hasAgent" $) }}
   {{- $_ := set $rendering "hasDeployments" true }}

@@ -19,15 +19,13 @@ spec:
       {{- include "redis@0.8.0.resolveSecurity" $security }}
       securityContext:
         {{- include "redis@0.8.0.podSecurityContext" $security | nindent 8 }}
+      initContainers:
+        {{- include "redis@0.8.0.programContainer" (merge (dict "resources" $.Values.hook.resources "security" $security) $) | nindent 8 }}
       containers:
         - name: hook
           image: {{ include "redis@0.8.0.serverImage" . | quote }}
           imagePullPolicy: {{ .Values.server.image.pullPolicy }}
-          command:
-            - sh
-            - -c
-            - |
-              {{- print (.Files.Get "scripts/modules.sh") (.Files.Get "scripts/preflight.sh") | trim | replace "\n\n" "\n" | nindent 14 }}
+          command: ["/scripts/midships-pod", "preflight"]
           terminationMessagePolicy: FallbackToLogsOnError
           env:
             - name: MIDSHIPS_VERSION
@@ -63,39 +61,44 @@ spec:
       {{- range $index, $user := $users }}
       {{- $_ := set $secrets (printf "users/%d" $index) $user.secretName }}
       {{- end }}
-      {{- if $secrets }}
           volumeMounts:
+            - name: scripts
+              mountPath: /scripts
+              readOnly: true
             {{- range $path, $_ := $secrets }}
             - name: {{ replace "/" "-" $path }}
               mountPath: /config/{{ $path }}
               readOnly: true
             {{- end }}
       volumes:
-        # The script lists the keys, but cannot read their values.
+        - name: scripts
+          emptyDir:
+            sizeLimit: 128Mi
         {{- range $path, $secretName := $secrets }}
+        # The check lists the keys, but cannot read their values.
         - name: {{ replace "/" "-" $path }}
           secret:
             secretName: {{ $secretName | quote }}
             optional: true
             defaultMode: 0400
         {{- end }}
-      {{- end }}
 {{- end }}
 {{- end }}
 
-{{/* Helm does not print the log of an init container, so this is an ordinary one. It gets no token, and a rollback skips its check. */}}
+{{/* Helm does not print the log of an init container, so this is an ordinary one. It gets no token. It skips its check if
+     /config/applied/revision exists, as in a rollback. */}}
 {{- define "redis@0.8.0.beforeJobWithPreflight" -}}
 {{- $job := include "redis@0.8.0.beforeJob" . | fromYaml }}
 {{- $pod := $job.spec.template.spec }}
 {{- $own := (include "redis@0.8.0.preflightJob" . | fromYaml).spec.template.spec }}
 {{- $check := set (first $own.containers) "name" "preflight" }}
-{{- $_ := set $check "command" (append (initial $check.command) (print "[ ! -e /config/applied/revision ] || exit 0\n" (last $check.command))) }}
 {{- $mounts := list (dict "name" "applied" "mountPath" "/config/applied" "readOnly" true)
     (dict "name" "no-token" "mountPath" "/var/run/secrets/kubernetes.io/serviceaccount" "readOnly" true) }}
 {{- $volumes := list
     (dict "name" "applied" "configMap" (dict "name" (print (include "redis@0.8.0.fullName" .) "-after") "optional" true))
     (dict "name" "no-token" "emptyDir" (dict)) }}
 {{- $_ := set $pod "containers" (append $pod.containers (set $check "volumeMounts" (concat $check.volumeMounts $mounts))) }}
+{{- $_ := set $pod "initContainers" $own.initContainers }}
 {{- $_ := set $pod "volumes" (concat $pod.volumes $own.volumes $volumes) }}
 {{- $_ := unset (first $job.spec.podFailurePolicy.rules).onExitCodes "containerName" }}
 {{- toYaml $job }}

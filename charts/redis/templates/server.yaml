@@ -25,20 +25,13 @@
       {{- include "redis@0.8.0.resolveSecurity" $security }}
       securityContext:
         {{- include "redis@0.8.0.podSecurityContext" $security | nindent 8 }}
-      {{- $isOnHost := eq .Values.persistence.storage.mode "HostPath" }}
       {{- $exporterSignsIn := and .Values.metrics.enabled (include "redis@0.8.0.passwordSecret" .) }}
-      {{- if or $isOnHost $exporterSignsIn }}
       initContainers:
+      {{- if eq .Values.persistence.storage.mode "HostPath" }}
+        {{- include "redis@0.8.0.ownerContainer" (merge (dict "resources" $.Values.server.resources "security" $security) $) | nindent 8 }}
       {{- end }}
-      {{- if $isOnHost }}
-        {{- include "redis@0.8.0.ownerContainer" (merge (dict "ownerImage" (include "redis@0.8.0.serverImage" $)
-                "pullPolicy" $.Values.server.image.pullPolicy "resources" $.Values.server.resources "user" 999
-                "security" $security) $) | nindent 8 }}
-      {{- end }}
-      {{- if $exporterSignsIn }}
-        {{- include "redis@0.8.0.exporterPasswordContainer" (merge (dict "security" $security) $) | nindent 8 }}
-      {{- end }}
-      {{- if and $.Values.server.pod.initContainers (not (or $isOnHost $exporterSignsIn)) }}
+        {{- include "redis@0.8.0.programContainer" (merge (dict "resources" $.Values.server.resources "writesPassword" $exporterSignsIn "security" $security) $) | nindent 8 }}
+      {{- if false }}
       initContainers:
       {{- end }}
         {{- range $.Values.server.pod.initContainers }}
@@ -53,12 +46,20 @@
         - name: server
           image: {{ include "redis@0.8.0.serverImage" . | quote }}
           imagePullPolicy: {{ .Values.server.image.pullPolicy }}
-          command: ["sh", "/scripts/start.sh"]
+          command: ["/scripts/midships-pod", "run", "standalone"]
           env:
             - name: MIDSHIPS_POD_NAME
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: MIDSHIPS_ROLE
+              value: standalone
+            # As rendered, so that a pod notices when it was copied to another namespace.
+            - name: MIDSHIPS_NAMESPACE
+              value: {{ $.Release.Namespace | quote }}
+            - name: MIDSHIPS_STATUS_PORT
+              value: {{ int $.Values.statusPort | quote }}
+            # For hook Jobs, whose values may be newer than the pod.
             - name: MIDSHIPS_KEEPS
               value: {{ ternary "nothing" (ternary "append-only" "snapshots" (eq (include "redis@0.8.0.hasAppendOnlyFile" .) "yes")) (eq .Values.persistence.mode "None") }}
             {{- if .Values.logFiles.enabled }}
@@ -81,26 +82,30 @@
             - name: tls
               containerPort: 6380
             {{- end }}
+            - name: status
+              containerPort: {{ int $.Values.statusPort }}
           startupProbe:
-            exec:
-              command: ["sh", "/scripts/probe.sh", "started"]
+            httpGet:
+              path: /alive
+              port: status
             periodSeconds: 1
             timeoutSeconds: 5
             failureThreshold: {{ mul 5 (div (add (int .Values.server.pod.startupSeconds) 4) 5) }}
           readinessProbe:
-            exec:
-              command: ["sh", "/scripts/probe.sh", "ready"]
+            httpGet:
+              path: /ready
+              port: status
             {{- with $.Values.server.pod.readinessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 5 "timeoutSeconds" 5 "failureThreshold" 3) | toYaml | nindent 12 }}
             {{- else }}
-            periodSeconds: 5
+            periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
             {{- end }}
-          # A command that takes long keeps the server from answering; to kill it for that would cost more than to wait.
           livenessProbe:
-            exec:
-              command: ["sh", "/scripts/probe.sh", "alive"]
+            httpGet:
+              path: /alive
+              port: status
             {{- with $.Values.server.pod.livenessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 18) | toYaml | nindent 12 }}
             {{- else }}
@@ -162,8 +167,8 @@
           emptyDir:
             sizeLimit: 64Mi
         - name: scripts
-          configMap:
-            name: {{ include "redis@0.8.0.fullName" . }}-scripts
+          emptyDir:
+            sizeLimit: 128Mi
         - name: configuration
           configMap:
             name: {{ include "redis@0.8.0.fullName" . }}-configuration

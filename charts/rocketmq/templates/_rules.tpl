@@ -763,7 +763,7 @@ proxy.service.type|an external type without ACL
 {{- end }}
 {{- end }}
 
-{{/* The ConfigMap keys from which pins.sh compares the defaults with a volume. */}}
+{{/* The ConfigMap keys from which a pod compares the defaults with a volume. */}}
 {{- define "rocketmq@0.8.0.pinFiles" -}}
 {{- $all := list }}
 {{- $defaulted := list }}

@@ -71,8 +71,6 @@ pub(crate) struct ServerChartFacts {
     pub always_generates_secrets: bool,
     /// Whether the preflight check can be a container of the pre-install Job.
     pub merges_preflight: bool,
-    /// Whether some probes run less often, because each starts a process.
-    pub has_rare_probes: bool,
     /// Whether the chart has on-demand Jobs, which read their values from a pod annotation.
     pub runs_jobs_on_demand: bool,
     /// Whether clients check a server's host name against its certificate.

@@ -33,7 +33,6 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         generates_secrets: true,
         always_generates_secrets: true,
         merges_preflight: false,
-        has_rare_probes: false,
         runs_jobs_on_demand: false,
         clients_verify_names: true,
         needs_image_group: false,

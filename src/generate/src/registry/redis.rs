@@ -25,10 +25,6 @@ const USER: u32 = 999;
 macro_rules! family_sources {
     ($($own:tt)+) => {
         $crate::registry::entry::sources!(
-            "shared":
-            "scripts/namespace.sh",
-            "scripts/pins.sh",
-            "scripts/memory.sh", "scripts/programs.sh", "scripts/volume.sh";
             "servers":
             "templates/applied.yaml",
             "templates/certificate-expiry.yaml",
@@ -42,21 +38,6 @@ macro_rules! family_sources {
             "redis":
             "macros",
             "parts/connection", "parts/install-checks", "parts/ports",
-            "scripts/aof.sh",
-            "scripts/certificates.sh",
-            "scripts/cli.sh",
-            "scripts/data.sh",
-            "scripts/exporter.sh",
-            "scripts/gate.sh",
-            "scripts/logs.sh",
-            "scripts/preflight.sh",
-            "scripts/probe.sh",
-            "scripts/repair.sh",
-            "scripts/salvage.sh",
-            "scripts/server.sh",
-            "scripts/start.sh",
-            "scripts/modules.sh",
-            "scripts/users.sh",
             "templates/_names.tpl",
             "versions.yaml",
             "templates/backup.yaml",
@@ -66,6 +47,7 @@ macro_rules! family_sources {
             "templates/metrics.yaml",
             "templates/monitoring.yaml",
             "templates/network-policy.yaml",
+            "templates/old-scripts.yaml",
             "templates/operations.yaml",
             "templates/password.yaml",
             "templates/preflight.yaml",
@@ -88,7 +70,6 @@ pub(super) const STANDALONE: ServerChartFacts = ServerChartFacts {
     generates_secrets: true,
     always_generates_secrets: false,
     merges_preflight: true,
-    has_rare_probes: false,
     runs_jobs_on_demand: false,
     clients_verify_names: true,
     needs_image_group: false,
@@ -116,8 +97,6 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "parts/service-component", "parts/service-ports",
         "about.md",
         "Chart.yaml",
-        "scripts/haproxy.sh",
-        "scripts/standby.sh",
         "templates/NOTES.txt",
         "templates/standby.yaml",
         "templates/haproxy.yaml",
@@ -163,11 +142,6 @@ fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
     Ok(family.facts(json!({
         "isCluster": false,
         "isSentinel": false,
-        "scripts": [
-            "programs.sh",
-            "aof.sh", "cli.sh", "logs.sh", "memory.sh", "modules.sh", "namespace.sh", "pins.sh", "salvage.sh", "standby.sh", "users.sh", "volume.sh",
-            "certificates.sh", "data.sh", "exporter.sh", "gate.sh", "haproxy.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
-        ],
     })))
 }
 

@@ -18,7 +18,6 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         pod_services: &["-servers"],
         has_deployments_if: "",
         is_replicated: true,
-        has_rare_probes: true,
         ..STANDALONE
     }),
     title: "Redis Cluster",
@@ -37,18 +36,10 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "redis-cluster":
         "about.md",
         "Chart.yaml",
-        "scripts/cluster.sh",
-        "scripts/leave.sh",
-        "scripts/meet.sh",
-        "scripts/return.sh",
-        "scripts/site.sh",
         "templates/feeder.yaml",
         "templates/NOTES.txt",
         "templates/outside.yaml",
         "templates/servers.yaml";
-        "shared":
-        "scripts/absence.sh",
-        "scripts/start-without.sh";
         "redis":
         "parts/service-component", "parts/service-ports",
         "templates/nodes.yaml",
@@ -85,12 +76,6 @@ fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
     Ok(family.facts(json!({
         "isCluster": true,
         "isSentinel": false,
-        "scripts": [
-            "programs.sh",
-            "aof.sh", "cli.sh", "logs.sh", "memory.sh", "modules.sh", "namespace.sh", "pins.sh", "salvage.sh", "site.sh", "users.sh", "volume.sh",
-            "certificates.sh", "cluster.sh", "data.sh", "exporter.sh", "gate.sh", "leave.sh", "meet.sh", "probe.sh", "repair.sh", "return.sh",
-            "absence.sh", "server.sh", "start.sh", "start-without.sh",
-        ],
         "feederPort": cluster_standby::FEEDER_PORT,
         "standbySavePoints": cluster_standby::SAVE_POINTS,
         "busAbove": redis_cluster::BUS_ABOVE,

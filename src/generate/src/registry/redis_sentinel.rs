@@ -20,7 +20,6 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         pod_services: &["-server-pods", "-sentinel-pods"],
         has_deployments_if: r#"$.Values.haproxy.enabled (include "redis-sentinel.hasAgent" $)"#,
         is_replicated: true,
-        has_rare_probes: true,
         ..STANDALONE
     }),
     title: "Redis Sentinel",
@@ -40,25 +39,11 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "parts/service-component", "parts/service-ports",
         "about.md",
         "Chart.yaml",
-        "scripts/election.sh",
-        "scripts/join.sh",
-        "scripts/leave.sh",
-        "scripts/sentinel-probe.sh",
-        "scripts/sentinel.sh",
-        "scripts/sentinels.sh",
-        "scripts/server-of-set.sh",
-        "scripts/this-sentinel.sh",
-        "scripts/watch.sh",
         "templates/NOTES.txt",
         "templates/outside.yaml",
         "templates/sentinels.yaml",
         "templates/servers.yaml";
-        "shared":
-        "scripts/absence.sh",
-        "scripts/start-without.sh";
         "redis":
-        "scripts/haproxy.sh",
-        "scripts/standby.sh",
         "templates/standby.yaml",
         "templates/haproxy.yaml",
         "templates/nodes.yaml",
@@ -106,13 +91,6 @@ fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
     Ok(family.facts(json!({
         "isCluster": false,
         "isSentinel": true,
-        "scripts": [
-            "programs.sh",
-            "aof.sh", "cli.sh", "logs.sh", "memory.sh", "modules.sh", "namespace.sh", "pins.sh", "salvage.sh", "standby.sh", "users.sh", "volume.sh",
-            "certificates.sh", "data.sh", "exporter.sh", "gate.sh", "haproxy.sh", "join.sh", "leave.sh", "probe.sh", "repair.sh", "sentinel-probe.sh",
-            "sentinel.sh", "sentinels.sh", "absence.sh", "election.sh", "start-without.sh",
-            "server-of-set.sh", "server.sh", "start.sh", "this-sentinel.sh", "watch.sh",
-        ],
         "sentinelPort": redis_sentinel::SENTINEL_PORT,
         "sentinelTlsPort": redis_sentinel::SENTINEL_TLS_PORT,
         "sentinelRestart": redis_sentinel::SENTINEL_RESTART_SECONDS,

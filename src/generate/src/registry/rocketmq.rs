@@ -27,7 +27,6 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         generates_secrets: false,
         always_generates_secrets: false,
         merges_preflight: false,
-        has_rare_probes: false,
         runs_jobs_on_demand: true,
         clients_verify_names: false,
         needs_image_group: true,

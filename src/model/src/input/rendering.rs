@@ -55,6 +55,9 @@ pub struct RenderTimeInput {
     pub owners: Option<(String, String)>,
     /// The hook Jobs that Helm would not delete: failed Jobs of hooks that are now disabled, and the Job that created the first password.
     pub disabled_jobs: Vec<String>,
+    /// The ConfigMap from which Redis pods of 0.7 and older run their scripts. Set only if `lookup` was unavailable, so that the templates
+    /// could not keep it for such pods.
+    pub old_scripts: Option<String>,
     /// Whether the Job must set owner references on hook objects, which Helm would otherwise leave behind at an uninstall.
     pub owns_hook_objects: bool,
     /// Whether the hook's Role lets the Job create its own operation journal and Lease before a

@@ -7,7 +7,7 @@ use crate::fields::defaults::{image, resources};
 use crate::fields::{Image, Resources};
 use crate::redis_sentinel::sentinels::SentinelPod;
 
-/// The port of HAProxy's runtime API, which accepts commands only from the script in the same pod.
+/// The port of HAProxy's runtime API, which accepts commands only from the pod program in the same pod.
 pub const CONTROL_PORT: u16 = 9999;
 /// The UID and GID of HAProxy in the official images.
 pub const USER: u32 = 99;

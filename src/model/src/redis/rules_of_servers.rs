@@ -234,6 +234,54 @@ pub(crate) const GRACE_PERIOD_COVERS_STOP: Rule = {
     }
 };
 
+/// Keeps the status port apart from the other ports of the pods in `sections`. The pod would not start otherwise.
+#[must_use]
+pub(crate) const fn status_port_is_free(sections: &'static [&'static str]) -> Rule {
+    const PORT: Int = int("statusPort");
+    const TAKEN: &[&str] = &["6379", "6380", "9121", "16379", "16380", "26379", "26380"];
+    const USES_IT: Bool = json("{item}.ports").has_container_port(&PORT);
+    const FOUND: Text = message!("containerPort {}", PORT);
+    const RULE: Rule = Rule {
+        id: "status-port-is-free",
+        allowed: "a statusPort that no sidecar uses, and none of ",
+        hint: "set statusPort to another port",
+        check: group(&[
+            reject(PORT).when(&[SECTION.is("server"), message!("{}", PORT).is_in(TAKEN)]),
+            each(
+                "{section}.pod.sidecars",
+                &report("{item}.ports", FOUND).when(&[USES_IT]),
+            )
+            .because(&["statusPort"]),
+            each(
+                "{section}.pod.initContainers",
+                &report("{item}.ports", FOUND)
+                    .when(&[text("{item}.restartPolicy").is("Always"), USES_IT]),
+            )
+            .because(&["statusPort"]),
+        ])
+        .listing(TAKEN),
+        sections: &[],
+        examples: &[
+            refused(r#"{"statusPort":9121}"#, &["statusPort"]),
+            refused(
+                r#"{"server":{"pod":{"sidecars":[{"name":"a","image":"a"},{"name":"b","image":"b","ports":[{"containerPort":9122}]}]}}}"#,
+                &["server.pod.sidecars[1].ports"],
+            ),
+            accepted(
+                r#"{"statusPort":1912,"server":{"pod":{"sidecars":[{"name":"a","image":"a","ports":[{"containerPort":9122},{"containerPort":19122}]}]}}}"#,
+            ),
+            refused(
+                r#"{"server":{"pod":{"initContainers":[{"name":"a","image":"a","restartPolicy":"Always","ports":[{"containerPort":9122}]}]}}}"#,
+                &["server.pod.initContainers[0].ports"],
+            ),
+            accepted(
+                r#"{"server":{"pod":{"initContainers":[{"name":"a","image":"a","ports":[{"containerPort":9122}]}]}}}"#,
+            ),
+        ],
+    };
+    Rule { sections, ..RULE }
+}
+
 /// Requires a hook Job deadline of at least the estimated duration of an operation.
 #[must_use]
 pub(crate) const fn deadline_covers_estimate(examples: &'static [RuleTestCase]) -> Rule {

@@ -116,6 +116,7 @@ pub(crate) const RULES: &[Rule] = &[
     rules_of_servers::MEMORY_FITS,
     rules_of_servers::VOLUME_HOLDS_DATA,
     rules_of_servers::GRACE_PERIOD_COVERS_STOP,
+    rules_of_servers::status_port_is_free(&["server"]),
     rules_of_servers::deadline_covers_estimate(&[
         accepted(r#"{"hook":{"deadlineSeconds":3105}}"#),
         refused(

@@ -21,9 +21,9 @@ pub fn reserved_names(description: &ChartDescription) -> Vec<(&str, Vec<&str>)> 
     pods.map(|pod| {
         let mut names = match pod.trim_end_matches(".pod") {
             "server" if description.schema_at("agent").is_some() => vec!["rabbitmq", "agent"],
-            "server" => vec!["server", "metrics", "metrics-password"],
+            "server" => vec!["server", "metrics"],
             "brokers" => vec!["broker", "address"],
-            "sentinels" => vec!["sentinel", "metrics", "metrics-password"],
+            "sentinels" => vec!["sentinel", "metrics"],
             "nameServers" => vec!["name-server"],
             section => vec![section.trim_end_matches('s')],
         };

@@ -219,6 +219,9 @@ methods! {
 
     has_key(map: Value, key: String) -> bool, "(hasKey (default (dict) %0) %1)", map.get(key).is_some();
     get(map: Value, key: String) -> Value, "(get %0 %1)", map.get(key)?.clone();
+    has_container_port(ports: Value, port: i64) -> bool,
+        r#"(regexMatch (print "\"containerPort\":" %1 "[^0-9]") (toJson %0))"#,
+        ports.as_array().is_some_and(|all| all.iter().any(|it| it["containerPort"] == port));
     encoded(a: Value) -> String, "(toRawJson %0)", a.to_string();
 }
 

@@ -3,7 +3,7 @@
 <% from "shared/pods" import disruption_budget %>
 <% from "shared/guards" import protected %>
 <% from "shared/macros" import claims, metadata %>
-<% from "macros" import ports, server_template %>
+<% from "macros" import ports, server_template, status_port %>
 <% set of_shard = ["midships/shard: {{ $shard | quote }}"] %>
 {{/* The pod of a server, as its StatefulSet has it: takes the root with the shard in it. */}}
 {{- define "redis-cluster.serverTemplate" }}
@@ -38,6 +38,7 @@ spec:
     midships/component: server
   ports:
 << ports(4) >>
+<< status_port(4) >>
 {{- /* A replica that is getting its data is not ready, so that the server from which it gets them stays. One that does not serve may
        always go: the Jobs renew servers that cannot start. */}}
 {{- if not .Values.shards.replicasPerShard }}

@@ -1,16 +1,13 @@
 {{/* The Sentinels: a Service for clients, one for each pod, a headless one, a PodDisruptionBudget and a StatefulSet. */}}
 <% from "shared/guards" import protected %>
 <% from "shared/macros" import affinity, claims, container_security, metadata, pod_start, tls_keys %>
-<% from "shared/security" import owner_ids %>
-<% from "shared/pods" import disruption_budget, init_containers, probe_timing, sidecars, startup_timing %>
-<% from "macros" import decide_probes, environment, exporter, exporter_password, liveness_timing, probes_variable %>
-<% from "macros" import passwords, sentinel_ports, sentinel_probe %>
+<% from "shared/pods" import disruption_budget, init_containers, sidecars %>
+<% from "macros" import environment, exporter, owner, passwords, probes, program, program_volume, run_program, sentinel_ports, status_port %>
 <% from "shared/redis-access" import users_mount, users_volume %>
 {{/* The pod of a Sentinel, as its StatefulSet has it. */}}
 {{- define "<< chart >>.sentinelTemplate" }}
     {{- $scraped := and .Values.metrics.enabled (or .Values.sentinels.metrics .Values.alerts.enabled) }}
     {{- $exporterSignsIn := and $scraped (include "<< chart >>.passwordSecret" .) }}
-    {{- $hasInit := or $exporterSignsIn (eq .Values.sentinels.storage.mode "HostPath") }}
     metadata:
       labels:
         {{- include "<< chart >>.podLabels" . | nindent 8 }}
@@ -29,75 +26,24 @@
         {{- end }}
     spec:
 << pod_start("sentinels", "sentinel", user, user) >>
-<< decide_probes("sentinels") >>
-      {{- if $hasInit }}
       initContainers:
-      {{- end }}
-      {{- if $exporterSignsIn }}
-<< exporter_password() >>
-      {{- end }}
       {{- if eq .Values.sentinels.storage.mode "HostPath" }}
-        # The kubelet makes the directory for root; only root may hand it over to the user of the Sentinel.
-        - name: owner
-          image: {{ include "<< chart >>.serverImage" . | quote }}
-          imagePullPolicy: {{ .Values.server.image.pullPolicy }}
-          command: ["chown", "<< owner_ids(user) >>", "/data"]
-          env:
-            - name: MIDSHIPS_POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-          resources:
-            {{- include "<< chart >>.resources" .Values.sentinels.resources | nindent 12 }}
-          securityContext:
-            runAsNonRoot: false
-            runAsUser: 0
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-              add:
-                - CHOWN
-          volumeMounts:
-            - name: data
-              mountPath: /data
-              subPathExpr: "{{ .Release.Namespace }}/$(MIDSHIPS_POD_NAME)"
+<< owner("sentinels") >>
       {{- end }}
-<< init_containers("sentinels", own="$hasInit") >>
+<< program("sentinels.resources", "$exporterSignsIn") >>
+<< init_containers("sentinels", own=true) >>
 << affinity("sentinels", ["midships/component: sentinel"]) >>
       terminationGracePeriodSeconds: 30
       containers:
         - name: sentinel
           image: {{ include "<< chart >>.serverImage" . | quote }}
           imagePullPolicy: {{ .Values.server.image.pullPolicy }}
-          command: ["sh", "/scripts/sentinel.sh"]
-          env:
-            - name: MIDSHIPS_POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
+<< run_program("sentinel") >>
 << environment() >>
-<< probes_variable() >>
-            {{- if $scraped }}
-            - name: MIDSHIPS_EXPORTER
-              value: "true"
-            {{- end }}
           ports:
 << sentinel_ports(12, of_service=false) >>
-<< sentinel_probe("startupProbe") >>
-<< startup_timing(2, 60, 5) >>
-<< sentinel_probe("readinessProbe") >>
-<# For a hang, both timings add up to 20 seconds, and leave no gap in which a recovery would go unnoticed. #>
-            {{- if $isRare }}
-            periodSeconds: 10
-            timeoutSeconds: 10
-            failureThreshold: 1
-            {{- else }}
-<< probe_timing("sentinels", "readinessProbe", 5, 5, 3) >>
-            {{- end }}
-<< sentinel_probe("livenessProbe") >>
-<< liveness_timing("sentinels", 5, 6) >>
+<< status_port(12, of_service=false) >>
+<< probes("sentinels", 2, 60, 3, 5, 6) >>
           resources:
             {{- include "<< chart >>.resources" .Values.sentinels.resources | nindent 12 }}
 << container_security(10) >>
@@ -141,9 +87,7 @@
         - name: temporary
           emptyDir:
             sizeLimit: 16Mi
-        - name: scripts
-          configMap:
-            name: {{ include "<< chart >>.fullName" . }}-scripts
+<< program_volume() >>
         - name: configuration
           configMap:
             name: {{ include "<< chart >>.fullName" . }}-configuration
@@ -192,6 +136,7 @@ spec:
     midships/component: sentinel
   ports:
 << sentinel_ports(4) >>
+<< status_port(4) >>
 {{- range $number := until (int .Values.sentinels.count) }}
 ---
 # Before 6.2, its address is how others know the Sentinel: it outlives the pod.

@@ -3,7 +3,7 @@
 <% from "shared/pods" import disruption_budget %>
 <% from "shared/guards" import protected %>
 <% from "shared/macros" import claims, metadata %>
-<% from "macros" import ports, server_template %>
+<% from "macros" import ports, server_template, status_port %>
 {{/* The pod of a server, as its StatefulSet has it. */}}
 {{- define "<< chart >>.serverTemplate" }}
 << server_template() >>
@@ -38,6 +38,7 @@ spec:
     midships/component: server
   ports:
 << ports(4) >>
+<< status_port(4) >>
 {{- range $number := until (add (int .Values.servers.replicas) 1 | int) }}
 ---
 # Before 6.2, its address is how others know the server: it outlives the pod. It is there for newer ones too, which may have been older.

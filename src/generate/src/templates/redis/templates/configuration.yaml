@@ -1,4 +1,4 @@
-{{/* A server's configuration but for its password, and the scripts of its pod. */}}
+{{/* A server's configuration but for its password, and what the pod program reads. */}}
 <% from "shared/macros" import metadata %>
 <% set full_name = '{{ include "' ~ chart ~ '.fullName" $ }}' %>
 {{/* The lines of `tuning.configuration` in the file below; takes the same. */}}
@@ -64,7 +64,7 @@ databases {{ int .Values.tuning.databases }}
 io-threads {{ int .Values.tuning.threads }}
 {{- end }}
 appendonly {{ ternary "yes" "no" (eq (include "<< chart >>.hasAppendOnlyFile" .) "yes") }}
-# A file whose end is damaged is repaired by the start script, which keeps it.
+# A file whose end is damaged is repaired by the pod program, which keeps it.
 aof-load-truncated no
 {{- if .online }}
 <% if isCluster %>
@@ -128,22 +128,11 @@ zset-max-ziplist-value {{ int .Values.tuning.compactSortedSetBytes }}
 {{- end }}
 apiVersion: v1
 kind: ConfigMap
-<< metadata(full_name ~ "-scripts") >>
-data:
-  namespace: {{ .Release.Namespace | quote }}
-  {{- include "<< chart >>.pinFiles" . | nindent 2 }}
-<# Indented by hand: of an empty line, nindent would make one of spaces. #>
-<% for script in scripts %>
-  << script >>: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/<< script >>" | trimSuffix "\n") "    ${1}" }}
-<% endfor %>
----
-apiVersion: v1
-kind: ConfigMap
 << metadata(full_name ~ "-configuration") >>
 data:
   redis.conf: |
     {{- include "<< chart >>.configuration" (merge (dict "online" true) $) | trim | nindent 4 }}
+  {{- include "<< chart >>.pinFiles" . | nindent 2 }}
   {{- if and .Values.restore.enabled (include "<< chart >>.implied" . | fromYaml).hasUsers (ne (include "<< chart >>.siteRole" .) "Standby") }}
   await-restore: "true"
   {{- end }}
@@ -162,6 +151,17 @@ data:
   {{- if eq (include "<< chart >>.siteRole" .) "Standby" }}
   standby: "true"
   {{- end }}
+  # For a volume that belongs to a standby. Its server is an ordinary replica of the feeder. It stores a base before it drops its data,
+  # and waits while the feeder sends the bases of the other shards.
+  standby.conf: |
+    cluster-enabled no
+    replicaof << full_name >>-feeder << feederPort >>
+    replica-read-only yes
+    repl-diskless-load disabled
+    repl-timeout 86400
+    appendonly no
+    save ""
+    save << standbySavePoints >>
   # Whom a server looks for that has got a new address.
   servers: |
     {{- range $shard := until (int .Values.shards.count) }}

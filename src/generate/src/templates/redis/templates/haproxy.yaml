@@ -1,7 +1,7 @@
 {{/* HAProxy: its configuration, a Service, a PodDisruptionBudget and a Deployment. */}}
 <% from "shared/macros" import affinity, balanced_by, source_ranges, container_security, metadata, pod_start %>
 <% from "shared/pods" import disruption_budget, init_containers, probe_timing, sidecars %>
-<% from "macros" import passwords %>
+<% from "macros" import passwords, program, program_volume, run_program %>
 <# A way through: those who come in at a port are passed on to the servers whose answer has a text in it. #>
 <% macro way(name, bound, target, text, otherwise, secure) %>
 frontend << name >>
@@ -72,7 +72,7 @@ global
   # From the moment at which it is told to stop.
   hard-stop-after << haproxyLast >>s
   {{- if include "<< chart >>.passwordSecret" . }}
-  # For the script of this pod, which tells it of a new password.
+  # For the pod program, which tells it of a new password.
   stats socket ipv4@127.0.0.1:<< haproxyControlPort >> level admin
   {{- end }}
 defaults
@@ -178,12 +178,14 @@ spec:
 << pod_start("haproxy", "haproxy", haproxyUser, haproxyUser) >>
 << affinity("haproxy", ["midships/component: haproxy"]) >>
       terminationGracePeriodSeconds: << haproxyStop >>
-<< init_containers("haproxy") >>
+      initContainers:
+<< program("haproxy.resources") >>
+<< init_containers("haproxy", own=true) >>
       containers:
         - name: haproxy
           image: {{ include "<< chart >>.image" (dict "root" . "image" .Values.haproxy.image) | quote }}
           imagePullPolicy: {{ .Values.haproxy.image.pullPolicy }}
-          command: ["sh", "/scripts/haproxy.sh"]
+<< run_program("haproxy") >>
           lifecycle:
             preStop:
               exec:
@@ -238,9 +240,7 @@ spec:
             {{- end }}
 << sidecars("haproxy") >>
       volumes:
-        - name: scripts
-          configMap:
-            name: {{ $full }}-scripts
+<< program_volume() >>
         - name: configuration
           configMap:
             name: {{ $name }}

@@ -135,7 +135,15 @@ rules:
 <% endif %>
 <% endif %>
 << volume_rules(phase, [("persistence", "true")] + ([("sentinels", "true")] if isSentinel else []), pods("", "(int $.Values.shards.count)"), pods("data-", "(int $.Values.shards.count)")) >>
-<< guard_rules(phase, pods("", "(int $.Values.shards.count)")) >>
+<< guard_rules(phase, pods("", "(int $.Values.shards.count)"), "true") >>
+  {{- if not $.midships.isLive }}
+  {{- $_ := set $rendering "oldScripts" (print $name "-scripts") }}
+  # << "To keep the scripts of pods of 0.7 and older from being pruned." if phase == "before" else "To delete the scripts of pods of 0.7 and older once none is left." >>
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-scripts"]
+    verbs: [get, << "patch" if phase == "before" else "delete" >>]
+  {{- end }}
 <% if isCluster %>
 << pruning_rules(phase, sets(), "servers", "configuration") >>
 <# The pre-upgrade Job also lifts the protection when the value is turned off. #>

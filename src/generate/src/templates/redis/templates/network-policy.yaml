@@ -14,6 +14,17 @@
 << console_peer('include "' ~ chart ~ '.passwordSecret" .') >>
         {{- end }}
 <%- endmacro %>
+<# The rule by which servers and Sentinels ask each other which copy of the data is the newest. #>
+<% macro status_peers() %>
+    - from:
+        - podSelector:
+            matchLabels:
+              midships/cluster: {{ include "<< chart >>.fullName" . }}
+            matchExpressions:
+              - {key: midships/component, operator: In, values: [server, sentinel]}
+      ports:
+        - port: {{ int .Values.statusPort }}
+<%- endmacro %>
 <% set full_name = '{{ include "' ~ chart ~ '.fullName" $ }}' %>
 {{- if .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
@@ -49,8 +60,10 @@ spec:
       ports:
         - port: << port + busAbove >>
         - port: << tlsPort + busAbove >>
+        - port: {{ int .Values.statusPort }}
 <% endif %>
 <% if isSentinel %>
+<< status_peers() >>
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -75,6 +88,7 @@ spec:
       ports:
         - port: << sentinelPort >>
         - port: << sentinelTlsPort >>
+<< status_peers() >>
 <% endif %>
 <% if not isCluster %>
 {{- if .Values.haproxy.enabled }}

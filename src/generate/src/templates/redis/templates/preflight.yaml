@@ -1,5 +1,6 @@
 <% from "shared/macros" import check_deadline, container_security, hook_pod_start, hook_pod_metadata %>
 <% from "shared/hooks" import object %>
+<% from "macros" import program, program_volume %>
 {{/* The hook Job that refuses what no server would start with, before anything is made or changed. It has the servers' image, which alone
      knows its settings, and no rights. It is empty if there is nothing to check. */}}
 {{- define "<< chart >>.preflightJob" -}}
@@ -16,15 +17,13 @@ spec:
 << hook_pod_metadata() >>
     spec:
 << hook_pod_start(6, "{{ $name }}-preflight", "false") >>
+      initContainers:
+<< program("hook.resources") >>
       containers:
         - name: hook
           image: {{ include "<< chart >>.serverImage" . | quote }}
           imagePullPolicy: {{ .Values.server.image.pullPolicy }}
-          command:
-            - sh
-            - -c
-            - |
-              {{- print (.Files.Get "scripts/modules.sh") (.Files.Get "scripts/preflight.sh") | trim | replace "\n\n" "\n" | nindent 14 }}
+          command: ["/scripts/midships-pod", "preflight"]
           terminationMessagePolicy: FallbackToLogsOnError
           env:
             - name: MIDSHIPS_VERSION
@@ -59,36 +58,39 @@ spec:
       {{- range $index, $user := $users }}
       {{- $_ := set $secrets (printf "users/%d" $index) $user.secretName }}
       {{- end }}
-      {{- if $secrets }}
           volumeMounts:
+            - name: scripts
+              mountPath: /scripts
+              readOnly: true
             {{- range $path, $_ := $secrets }}
             - name: {{ replace "/" "-" $path }}
               mountPath: /config/{{ $path }}
               readOnly: true
             {{- end }}
       volumes:
-        # The script lists the keys, but cannot read their values.
+<< program_volume() >>
         {{- range $path, $secretName := $secrets }}
+        # The check lists the keys, but cannot read their values.
         - name: {{ replace "/" "-" $path }}
           secret:
             secretName: {{ $secretName | quote }}
             optional: true
             defaultMode: 0400
         {{- end }}
-      {{- end }}
 {{- end }}
 {{- end }}
 
-{{/* Helm does not print the log of an init container, so this is an ordinary one. It gets no token, and a rollback skips its check. */}}
+{{/* Helm does not print the log of an init container, so this is an ordinary one. It gets no token. It skips its check if
+     /config/applied/revision exists, as in a rollback. */}}
 {{- define "<< chart >>.beforeJobWithPreflight" -}}
 {{- $job := include "<< chart >>.beforeJob" . | fromYaml }}
 {{- $pod := $job.spec.template.spec }}
 {{- $own := (include "<< chart >>.preflightJob" . | fromYaml).spec.template.spec }}
 {{- $check := set (first $own.containers) "name" "preflight" }}
-{{- $_ := set $check "command" (append (initial $check.command) (print "[ ! -e /config/applied/revision ] || exit 0\n" (last $check.command))) }}
 {{- $mounts := list (dict "name" "applied" "mountPath" "/config/applied" "readOnly" true) (dict "name" "no-token" "mountPath" "/var/run/secrets/kubernetes.io/serviceaccount" "readOnly" true) }}
 {{- $volumes := list (dict "name" "applied" "configMap" (dict "name" (print (include "<< chart >>.fullName" .) "-after") "optional" true)) (dict "name" "no-token" "emptyDir" (dict)) }}
 {{- $_ := set $pod "containers" (append $pod.containers (set $check "volumeMounts" (concat $check.volumeMounts $mounts))) }}
+{{- $_ := set $pod "initContainers" $own.initContainers }}
 {{- $_ := set $pod "volumes" (concat $pod.volumes $own.volumes $volumes) }}
 {{- $_ := unset (first $job.spec.podFailurePolicy.rules).onExitCodes "containerName" }}
 {{- toYaml $job }}

@@ -30,7 +30,6 @@
 {{- define "redis-cluster.estimateSeconds" }}{{ include "redis-cluster@0.8.0.estimateSeconds" . }}{{ end }}
 {{- define "redis-cluster.exactTag" }}{{ include "redis-cluster@0.8.0.exactTag" . }}{{ end }}
 {{- define "redis-cluster.exporterContainer" }}{{ include "redis-cluster@0.8.0.exporterContainer" . }}{{ end }}
-{{- define "redis-cluster.exporterPasswordContainer" }}{{ include "redis-cluster@0.8.0.exporterPasswordContainer" . }}{{ end }}
 {{- define "redis-cluster.exporterPolicy" }}{{ include "redis-cluster@0.8.0.exporterPolicy" . }}{{ end }}
 {{- define "redis-cluster.fullName" }}{{ include "redis-cluster@0.8.0.fullName" . }}{{ end }}
 {{- define "redis-cluster.guardPlaceholder" }}{{ include "redis-cluster@0.8.0.guardPlaceholder" . }}{{ end }}
@@ -74,6 +73,7 @@
 {{- define "redis-cluster.podSecurityContext" }}{{ include "redis-cluster@0.8.0.podSecurityContext" . }}{{ end }}
 {{- define "redis-cluster.preflightJob" }}{{ include "redis-cluster@0.8.0.preflightJob" . }}{{ end }}
 {{- define "redis-cluster.prepare" }}{{ include "redis-cluster@0.8.0.prepare" . }}{{ end }}
+{{- define "redis-cluster.programContainer" }}{{ include "redis-cluster@0.8.0.programContainer" . }}{{ end }}
 {{- define "redis-cluster.protectedAnnotations" }}{{ include "redis-cluster@0.8.0.protectedAnnotations" . }}{{ end }}
 {{- define "redis-cluster.quantity" }}{{ include "redis-cluster@0.8.0.quantity" . }}{{ end }}
 {{- define "redis-cluster.raiseVolumeSizes" }}{{ include "redis-cluster@0.8.0.raiseVolumeSizes" . }}{{ end }}

@@ -28,7 +28,6 @@
 {{- define "redis-sentinel.estimateSeconds" }}{{ include "redis-sentinel@0.8.0.estimateSeconds" . }}{{ end }}
 {{- define "redis-sentinel.exactTag" }}{{ include "redis-sentinel@0.8.0.exactTag" . }}{{ end }}
 {{- define "redis-sentinel.exporterContainer" }}{{ include "redis-sentinel@0.8.0.exporterContainer" . }}{{ end }}
-{{- define "redis-sentinel.exporterPasswordContainer" }}{{ include "redis-sentinel@0.8.0.exporterPasswordContainer" . }}{{ end }}
 {{- define "redis-sentinel.exporterPolicy" }}{{ include "redis-sentinel@0.8.0.exporterPolicy" . }}{{ end }}
 {{- define "redis-sentinel.fullName" }}{{ include "redis-sentinel@0.8.0.fullName" . }}{{ end }}
 {{- define "redis-sentinel.guardPlaceholder" }}{{ include "redis-sentinel@0.8.0.guardPlaceholder" . }}{{ end }}
@@ -72,6 +71,7 @@
 {{- define "redis-sentinel.podSecurityContext" }}{{ include "redis-sentinel@0.8.0.podSecurityContext" . }}{{ end }}
 {{- define "redis-sentinel.preflightJob" }}{{ include "redis-sentinel@0.8.0.preflightJob" . }}{{ end }}
 {{- define "redis-sentinel.prepare" }}{{ include "redis-sentinel@0.8.0.prepare" . }}{{ end }}
+{{- define "redis-sentinel.programContainer" }}{{ include "redis-sentinel@0.8.0.programContainer" . }}{{ end }}
 {{- define "redis-sentinel.protectedAnnotations" }}{{ include "redis-sentinel@0.8.0.protectedAnnotations" . }}{{ end }}
 {{- define "redis-sentinel.quantity" }}{{ include "redis-sentinel@0.8.0.quantity" . }}{{ end }}
 {{- define "redis-sentinel.quorum" }}{{ include "redis-sentinel@0.8.0.quorum" . }}{{ end }}

@@ -28,7 +28,6 @@
 {{- define "redis.estimateSeconds" }}{{ include "redis@0.8.0.estimateSeconds" . }}{{ end }}
 {{- define "redis.exactTag" }}{{ include "redis@0.8.0.exactTag" . }}{{ end }}
 {{- define "redis.exporterContainer" }}{{ include "redis@0.8.0.exporterContainer" . }}{{ end }}
-{{- define "redis.exporterPasswordContainer" }}{{ include "redis@0.8.0.exporterPasswordContainer" . }}{{ end }}
 {{- define "redis.exporterPolicy" }}{{ include "redis@0.8.0.exporterPolicy" . }}{{ end }}
 {{- define "redis.fullName" }}{{ include "redis@0.8.0.fullName" . }}{{ end }}
 {{- define "redis.guardPlaceholder" }}{{ include "redis@0.8.0.guardPlaceholder" . }}{{ end }}
@@ -71,6 +70,7 @@
 {{- define "redis.podSecurityContext" }}{{ include "redis@0.8.0.podSecurityContext" . }}{{ end }}
 {{- define "redis.preflightJob" }}{{ include "redis@0.8.0.preflightJob" . }}{{ end }}
 {{- define "redis.prepare" }}{{ include "redis@0.8.0.prepare" . }}{{ end }}
+{{- define "redis.programContainer" }}{{ include "redis@0.8.0.programContainer" . }}{{ end }}
 {{- define "redis.protectedAnnotations" }}{{ include "redis@0.8.0.protectedAnnotations" . }}{{ end }}
 {{- define "redis.quantity" }}{{ include "redis@0.8.0.quantity" . }}{{ end }}
 {{- define "redis.raiseVolumeSizes" }}{{ include "redis@0.8.0.raiseVolumeSizes" . }}{{ end }}
