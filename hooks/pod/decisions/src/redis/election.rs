@@ -5,7 +5,7 @@
 
 use std::cmp::Reverse;
 
-use super::history::{Age, Term};
+use super::history::{Age, Lineage, Origin, Position, Term};
 use super::witness::{Sighting, TIME_SLACK, covers};
 
 /// How many seconds a master that has returned waits for replicas, whose disks can have the last second that its own lacks.
@@ -48,6 +48,8 @@ pub struct Member {
     pub age: Age,
     /// The term in which it last ran, if it was the master then.
     pub led: Option<Term>,
+    /// [`History::origin`](super::history::History::origin), or the default if it has no history.
+    pub origin: Origin,
     /// Whether it has restarted without writes that it had only in memory.
     pub has_lost_writes: bool,
     /// Whether a Job has found that its volume is new.
@@ -138,10 +140,18 @@ impl<'a> Sentinels<'a> {
         own.map(|named| named.epoch).max().unwrap_or(0)
     }
 
+    fn sightings(self) -> impl Iterator<Item = Sighting> {
+        self.reports().filter_map(|report| report.seen)
+    }
+
+    /// Whether no Sentinel has seen more than a copy has.
+    fn admit(self, copy: Age) -> bool {
+        self.sightings().all(|seen| covers(copy, seen.age))
+    }
+
     /// Whether a majority remembers the master's progress, and a copy has all of it.
     fn vouch_for(self, copy: Age) -> bool {
-        let seen = || self.reports().filter_map(|report| report.seen);
-        self.is_majority(seen().count()) && seen().all(|seen| covers(copy, seen.age))
+        self.is_majority(self.sightings().count()) && self.admit(copy)
     }
 }
 
@@ -257,15 +267,49 @@ impl Survey<'_> {
         }
     }
 
+    fn lineages(&self) -> impl Iterator<Item = Lineage> {
+        self.members.iter().filter_map(|it| it.origin.lineage)
+    }
+
+    /// A member's own account of its age, unless another member knows the term of its replication ID.
+    fn placed(&self, member: usize) -> Age {
+        let Member { age, origin, .. } = self.members[member];
+        let position = origin.unplaced.and_then(|copy| {
+            let known = self.lineages().filter(|it| it.id == copy.id);
+            Some(Position {
+                term: known.map(|it| it.term).max()?,
+                offset: copy.offset,
+            })
+        });
+        Age {
+            position: position.or(age.position),
+            ..age
+        }
+    }
+
+    /// The term under which a master has recorded its last writes, if that may lack the epoch of its last election.
+    fn open_term(&self, master: usize) -> Option<Term> {
+        let own = self.lineages().filter(|it| it.leader == master);
+        let last = own.max_by_key(|it| (it.term, it.is_confirmed))?;
+        // A restored volume, or a replica that left long ago, may be from an earlier term of the same master.
+        let is_current = |member| {
+            let age = self.placed(member);
+            age.position.is_some_and(|it| it.term == last.term) && self.sentinels.admit(age)
+        };
+        let is_open = !last.is_confirmed || self.members[master].led == Some(last.term);
+        (is_open && (0..self.members.len()).any(is_current)).then_some(last.term)
+    }
+
     /// A member's age. The last master may never have learned its epoch, but the Sentinels know it. It also holds for that master's
     /// replicas, which have the same term.
     fn age(&self, member: usize) -> Age {
-        let mut age = self.members[member].age;
-        if let Some(Named { member: Some(master), epoch }) = self.sentinels.named()
-            && let (Some(own), Some(term)) = (&mut age.position, self.members[master].led)
-            && own.term == term
-            // A restored volume may have led an earlier term.
-            && self.sentinels.reports().filter_map(|it| it.seen).all(|seen| covers(self.members[master].age, seen.age))
+        let mut age = self.placed(member);
+        if let Some(Named {
+            member: Some(master),
+            epoch,
+        }) = self.sentinels.named()
+            && let Some(own) = &mut age.position
+            && Some(own.term) == self.open_term(master)
         {
             own.term.epoch = own.term.epoch.max(epoch);
         }
@@ -330,7 +374,10 @@ impl Survey<'_> {
             .having(|it| it.role == Role::Silent && !it.is_blank)
             .collect();
         if !absent.is_empty() {
-            let has_master = named.is_some_and(|named| self.members[named].is_whole());
+            // A master whose volume was restored says nothing about what the absent replicas have.
+            let has_master = named.is_some_and(|named| {
+                self.members[named].is_whole() && self.sentinels.admit(self.placed(named))
+            });
             if self.masterless < if has_master { GRACE } else { self.patience } {
                 return Decision::Wait;
             }
@@ -359,20 +406,19 @@ impl Survey<'_> {
     /// Whether the absent members can have no more than a failover would lose.
     fn holds_everything(&self, newest: usize, has_master: bool) -> bool {
         let named = self.named();
-        let is_restored = |member, age| {
+        let is_restored = |member| {
             self.sentinels
-                .reports()
-                .filter_map(|it| it.seen)
-                .any(|seen| seen.exposes(member, age))
+                .sightings()
+                .any(|seen| seen.exposes(member, self.placed(member)))
         };
         let members = self.members.iter().enumerate();
         let unusable = members.filter_map(|(index, it)| {
-            (!it.is_blank && (!it.is_whole() || is_restored(index, it.age))).then_some(index)
+            (!it.is_blank && (!it.is_whole() || is_restored(index))).then_some(index)
         });
         // The master accepted a write only with `min_replicas` replicas, and one of any so many is here.
         let has_replica =
             unusable.filter(|member| Some(*member) != named).count() < self.min_replicas;
-        let Member { role, age, .. } = self.members[newest];
+        let (role, age) = (self.role(newest), self.placed(newest));
         // Promoting a running server loses no more than a failover, unless it has missed one, or lost its master much earlier.
         let epoch = self.sentinels.named().map_or(0, |named| named.epoch);
         let was_cut_off =

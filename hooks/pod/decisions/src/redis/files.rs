@@ -181,7 +181,7 @@ impl DataFiles {
         {
             match line.split_whitespace().collect::<Vec<_>>()[..] {
                 ["file", name, _, _, _, "b", ..] => {
-                    listed.base = Some(format!("{DIRECTORY}/{name}"))
+                    listed.base = Some(format!("{DIRECTORY}/{name}"));
                 }
                 ["file", name, _, sequence, _, "i", ..] => {
                     listed.increments.push(format!("{DIRECTORY}/{name}"));
@@ -362,7 +362,10 @@ impl DataFiles {
         // An older increment is left over from a rewrite, so the base has its writes.
         let kept = increments.iter().filter(|(number, _)| *number >= first);
         manifest.extend(kept.clone().map(|(number, path)| line(path, *number, 'i')));
-        let next = kept.last().map_or(first, |(number, _)| number + 1);
+        let next = kept
+            .clone()
+            .next_back()
+            .map_or(first, |(number, _)| number + 1);
         let new_increment = format!("{MOVED_SINGLE}.{next}.incr.aof");
         manifest.push_str(&line(&new_increment, next, 'i'));
         let unused = self

@@ -3,12 +3,14 @@
 //! A replication offset orders copies only within one replication ID, and a server forgets both when it restarts. Each master therefore
 //! numbers its ID with a [`Term`] that is higher than any before it, replicas copy that number, and all record it with their offset.
 
+use std::io;
+
 use serde::{Deserialize, Serialize};
 
 /// The marker file.
 pub const FILE: &str = "midships-history";
 
-/// The longest time between two records, in seconds. A change of the data is recorded at once.
+/// The longest time between two records, in seconds. A change of the data, or a rewrite of its files, is recorded at once.
 pub const PERIOD: u64 = 5;
 
 /// The time of a volume that was salvaged, to which any other copy is preferred.
@@ -59,19 +61,37 @@ pub struct Lineage {
     pub term: Term,
     /// Whether the epoch is the master's own. Until then, the term is a lower bound.
     pub is_confirmed: bool,
+    /// The ordinal of the master.
+    pub leader: usize,
+}
+
+/// What lets the members correct each other's positions, after one has stopped before it learned a term.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Origin {
+    /// As [`History::lineage`].
+    pub lineage: Option<Lineage>,
+    /// As [`History::unplaced`].
+    pub unplaced: Option<SnapshotHeader>,
 }
 
 /// The end of an AOF.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct AofEnd {
-    /// The sequence number of the last increment, or 0 for a single file.
+    /// A number that changes whenever a rewrite adds or replaces a file.
     pub sequence: u64,
     /// The size of all files.
     pub bytes: u64,
 }
 
+/// The position at one size of an AOF.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Mark {
+    bytes: u64,
+    position: Position,
+}
+
 /// The replication state in the header of an RDB file.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct SnapshotHeader {
     /// As [`Lineage::id`].
     pub id: u64,
@@ -95,6 +115,8 @@ pub enum Stored {
 pub enum Standing {
     /// A master.
     Master {
+        /// Its ordinal.
+        member: usize,
         /// Whether it has the replicas that a write needs.
         accepts_writes: bool,
         /// The highest epoch in which anyone is known to have chosen it.
@@ -106,9 +128,11 @@ pub enum Standing {
     Replica(Option<Lineage>),
     /// A replica in sync with a master of chart 0.7 or older, which has no terms.
     ReplicaOfOlderChart,
+    /// A replica whose link is down. It may have received writes since the last record.
+    Unlinked,
 }
 
-/// One observation of a master or of a replica in sync.
+/// One observation of a running server.
 #[derive(Clone, Copy, Debug)]
 pub struct Observation {
     /// The server's clock, in Unix seconds.
@@ -134,6 +158,8 @@ pub enum DataAtStart {
         written: u64,
         /// Its end.
         end: AofEnd,
+        /// The header of the RDB file beside it, and when that was written. A full sync leaves the master's there.
+        snapshot: Option<(SnapshotHeader, u64)>,
     },
     /// Only an RDB file.
     Snapshot {
@@ -154,6 +180,10 @@ pub struct History {
     pub lineage: Option<Lineage>,
     /// The end of the AOF at the recorded position.
     pub aof: Option<AofEnd>,
+    /// The positions at the previous sizes of that AOF, newest first. They reach back further than a power loss cuts.
+    pub marks: [Option<Mark>; 4],
+    /// The replication ID and offset of the data, if the term of that ID is unknown. The position in `age` is then a guess.
+    pub unplaced: Option<SnapshotHeader>,
     /// The position that the server had in memory, if that is beyond its last snapshot.
     pub unsaved: Option<Position>,
     /// Whether the server was a master. `None` if nothing was recorded.
@@ -214,6 +244,15 @@ impl History {
         Some(self.lineage.filter(|_| self.was_master == Some(true))?.term)
     }
 
+    /// What the other members need beside the age.
+    #[must_use]
+    pub const fn origin(&self) -> Origin {
+        Origin {
+            lineage: self.lineage,
+            unplaced: self.unplaced,
+        }
+    }
+
     /// The highest term that this volume has been part of.
     #[must_use]
     pub fn last_term(&self) -> Term {
@@ -235,6 +274,7 @@ impl History {
                 id: 0,
                 term,
                 is_confirmed: false,
+                leader: 0,
             });
         }
     }
@@ -258,33 +298,36 @@ impl History {
         let mut has_newest = true;
         match seen.standing {
             Standing::Master {
+                member,
                 accepts_writes,
                 epoch,
                 is_confirmed,
             } => {
-                self.lineage = Some(self.lineage_of_master(seen, epoch, is_confirmed));
+                self.lineage = Some(Lineage {
+                    id: seen.id,
+                    term: self.term_of_master(seen, epoch),
+                    is_confirmed: is_confirmed || !self.lacks_term(seen.id),
+                    leader: member,
+                });
                 // A master that is cut off must not look newer than its successor.
                 has_newest = accepts_writes;
             }
             Standing::Replica(lineage) => {
-                self.lineage = lineage.filter(|it| it.id == seen.id).or(self.lineage)
+                self.lineage = lineage.filter(|it| it.id == seen.id).or(self.lineage);
             }
             Standing::ReplicaOfOlderChart => (self.lineage, self.age.position) = (None, None),
+            Standing::Unlinked => {
+                // A server that has restarted from a snapshot still lacks what it had in memory.
+                let position = self.position_of(seen.id, seen.offset);
+                if position.is_some() && position >= self.age.position.max(self.unsaved) {
+                    self.store(seen);
+                }
+                return self;
+            }
         }
         self.was_master = Some(matches!(seen.standing, Standing::Master { .. }));
-        match seen.stored {
-            Stored::Everything(end) => {
-                if let Some(position) = self.position_of(seen.id, seen.offset) {
-                    (self.age.position, self.aof, self.unsaved) = (Some(position), end, None);
-                }
-            }
-            Stored::Snapshot(header) => {
-                self.unsaved = self.position_of(seen.id, seen.offset).or(self.unsaved);
-                self.include(header);
-            }
-            Stored::Older => has_newest = false,
-        }
-        if has_newest {
+        self.store(seen);
+        if has_newest && seen.stored != Stored::Older {
             self.age.time = seen.time;
         } else if self.age.position.is_some() {
             self.age.time = self.age.time.max(SALVAGED + 1);
@@ -292,10 +335,66 @@ impl History {
         self
     }
 
-    fn lineage_of_master(&self, seen: &Observation, epoch: u64, is_confirmed: bool) -> Lineage {
+    fn store(&mut self, seen: &Observation) {
+        let (id, offset) = (seen.id, seen.offset);
+        let position = self.position_of(id, offset);
+        match seen.stored {
+            Stored::Everything(end) if position.is_some() => {
+                self.move_end(end);
+                (self.age.position, self.unsaved) = (position, None);
+            }
+            Stored::Everything(_) => {}
+            Stored::Snapshot(header) => {
+                self.unsaved = position.or(self.unsaved);
+                self.include(header);
+            }
+            Stored::Older => return,
+        }
+        self.unplaced = position.is_none().then_some(SnapshotHeader { id, offset });
+    }
+
+    /// Keeps the recorded position as a mark, if the AOF has grown beyond it.
+    fn move_end(&mut self, end: Option<AofEnd>) {
+        match (self.aof, end, self.age.position) {
+            (Some(then), Some(end), Some(position)) if then.sequence == end.sequence => {
+                if then.bytes < end.bytes {
+                    self.marks.rotate_right(1);
+                    self.marks[0] = Some(Mark {
+                        bytes: then.bytes,
+                        position,
+                    });
+                }
+                self.marks = self
+                    .marks
+                    .map(|mark| mark.filter(|it| it.bytes < end.bytes));
+            }
+            _ => self.marks = Default::default(),
+        }
+        self.aof = end;
+    }
+
+    /// The position at a size of the recorded AOF. The replication stream has the same writes, but also pings and changes of the term,
+    /// so an AOF that a power loss has cut is measured from before the cut.
+    fn position_at(&self, bytes: u64) -> Option<Position> {
+        let last = Mark {
+            bytes: self.aof?.bytes,
+            position: self.age.position?,
+        };
+        let marks = self.marks.into_iter().flatten();
+        let mark = marks.fold(
+            last,
+            |later, mark| if later.bytes > bytes { mark } else { later },
+        );
+        Some(Position {
+            offset: (mark.position.offset + bytes).saturating_sub(mark.bytes),
+            ..mark.position
+        })
+    }
+
+    fn term_of_master(&self, seen: &Observation, epoch: u64) -> Term {
         let (id, last) = (seen.id, self.last_term());
         let term = match self.lineage {
-            Some(known) if known.id == id && known.is_confirmed => return known,
+            Some(known) if known.id == id && known.is_confirmed => return known.term,
             Some(known) if known.id == id => known.term,
             // A restored volume has forgotten some runs, and must not repeat their numbers.
             _ => Term {
@@ -305,53 +404,82 @@ impl History {
         };
         // Sentinels that have lost their volumes count from 0 again, which must not lower the term.
         // Each epoch has one master, so runs are never compared across clocks.
-        let term = if epoch > term.epoch {
+        if epoch > term.epoch {
             Term {
                 epoch,
                 run: seen.time,
             }
         } else {
             term
-        };
-        Lineage {
-            id,
-            term,
-            is_confirmed,
         }
     }
 
     fn include(&mut self, header: Option<SnapshotHeader>) {
         let saved = header.and_then(|header| self.position_of(header.id, header.offset));
-        (self.age.position, self.aof) = (self.age.position.max(saved), None);
+        self.age.position = self.age.position.max(saved);
+        self.move_end(None);
         self.unsaved = self
             .unsaved
             .filter(|unsaved| Some(*unsaved) > self.age.position);
     }
 
-    /// What the files of a stopped server hold. The result must be written back before the server touches them: a server that only
-    /// waits still saves its old data, which would look new at the next start.
+    /// Takes note of a file that was saved or received after the last record.
+    fn find(&mut self, header: SnapshotHeader) {
+        self.unplaced = self.position_of(header.id, 0).is_none().then_some(header);
+        self.include(Some(header));
+    }
+
+    /// Computes [`Self::at_start`] and has it written, before the server touches its files: a server that only waits still saves its old
+    /// data, which would look new at the next start. The history holds even if the write fails.
+    pub fn begin(
+        recorded: Option<Self>,
+        data: DataAtStart,
+        write: impl FnOnce(&Self) -> io::Result<()>,
+    ) -> (Self, io::Result<()>) {
+        let history = Self::at_start(recorded, data);
+        (history, write(&history))
+    }
+
+    /// What the files of a stopped server hold. A start must use [`Self::begin`].
     #[must_use]
     pub fn at_start(recorded: Option<Self>, data: DataAtStart) -> Self {
         let mut history = recorded.unwrap_or_default();
         let time = recorded.map(|it| it.age.time);
         match data {
             DataAtStart::None => return Self::default(),
-            DataAtStart::Aof { written, end } => {
+            DataAtStart::Aof {
+                written,
+                end,
+                snapshot,
+            } => {
                 history.age.time = time.unwrap_or(written);
-                // The AOF and the replication stream have the same writes. After a power loss, the AOF can be shorter than recorded.
-                if let (Some(position), Some(then)) =
-                    (&mut history.age.position, history.aof.take())
-                    && then.sequence == end.sequence
+                let mut position = history.age.position;
+                if history
+                    .aof
+                    .is_some_and(|then| then.sequence == end.sequence)
                 {
-                    position.offset = (position.offset + end.bytes).saturating_sub(then.bytes);
+                    position = history.position_at(end.bytes);
+                } else if let Some((header, _)) =
+                    snapshot.filter(|(_, received)| *received >= history.age.time)
+                {
+                    // A full sync has replaced the data, possibly with that of an outdated master.
+                    history.find(header);
+                    position = history.age.position;
                 }
+                history.move_end(Some(end));
+                history.age.position = position;
             }
             DataAtStart::Snapshot { written, header } => {
                 history.age.time = time.map_or(written, |time| time.min(written));
-                history.include(header);
-                // A snapshot right after a promotion has an ID that is not recorded yet, but continues the offsets.
-                if let (Some(position), Some(header)) = (&mut history.age.position, header) {
-                    position.offset = position.offset.max(header.offset);
+                history.unplaced = None;
+                if let Some(header) = header {
+                    // A snapshot right after a promotion has an ID that is not recorded yet, but continues the offsets.
+                    let reached = history.unsaved.filter(|it| it.offset <= header.offset);
+                    history.age.position = reached.or(history.age.position).map(|it| Position {
+                        offset: it.offset.max(header.offset),
+                        ..it
+                    });
+                    history.find(header);
                 }
             }
         }

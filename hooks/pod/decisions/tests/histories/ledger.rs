@@ -39,6 +39,18 @@ impl Ledger {
         self.excuse_recent(now, IN_FLIGHT + UNSYNCED);
     }
 
+    /// A volume is put back to a snapshot, which is like a kill at that time: its history may not have seen the last second.
+    pub(crate) fn restore(&mut self, taken: u64) {
+        for (index, _) in self
+            .times
+            .iter()
+            .enumerate()
+            .filter(|(_, then)| **then == taken)
+        {
+            self.excused |= 1 << index;
+        }
+    }
+
     fn excuse_recent(&mut self, now: u64, seconds: u64) {
         self.last_accident = Some(now);
         for (index, _) in self

@@ -54,6 +54,8 @@ struct World {
     /// The chance that a reply is an error, in percent.
     flakiness: u8,
     write_chance: u8,
+    /// Whether the servers rewrite their files now and then.
+    saves: bool,
     consents: bool,
     /// Whether no volume was lost or restored, and no Sentinel that missed a failover has had the new master overwritten.
     is_pristine: bool,
@@ -133,14 +135,15 @@ impl World {
                 && world.servers[index]
                     .process
                     .is_some_and(|it| it.history.unsaved.is_some());
-            let led = world.servers[index]
+            let process = world.servers[index]
                 .process
-                .filter(|_| role != Role::Silent)
-                .and_then(|it| it.history.led());
+                .filter(|_| role != Role::Silent);
+            let history = process.map(|it| it.history).unwrap_or_default();
             Member {
                 role,
                 age,
-                led,
+                led: history.led(),
+                origin: history.origin(),
                 has_lost_writes,
                 is_blank: false,
             }
@@ -207,7 +210,7 @@ impl World {
         {
             Some(_) if may_lag && is_linked && contact + 1 >= self.now && self.random.bool() => {}
             Some(master) => {
-                self.servers[replica].replicate(master, self.now);
+                self.servers[replica].replicate(&master, self.now);
                 self.pods[replica].current = self.now;
             }
             // A partition closes no connection.
@@ -225,12 +228,13 @@ impl World {
     fn record(&mut self, me: usize, is_forced: bool) {
         let Some(process) = self.servers[me]
             .process
-            .filter(|it| it.is_master || it.is_linked)
+            .filter(|it| it.is_master || it.upstream.is_some())
         else {
             return;
         };
         let (side, lacks_term) = (self.pods[me].side, process.history.lacks_term(process.id));
         let standing = match process.upstream {
+            Some(_) if !process.is_linked => Standing::Unlinked,
             Some(master) => Standing::Replica(
                 self.servers[master]
                     .lineage()
@@ -247,6 +251,7 @@ impl World {
                     Sentinels(&reports).epoch_of(me).is_some(),
                 );
                 Standing::Master {
+                    member: me,
                     accepts_writes: self.accepts_writes(me),
                     epoch,
                     is_confirmed,
@@ -331,7 +336,7 @@ impl World {
                     holders: witness.holders,
                 };
                 let sentinel = &mut self.sentinels[index];
-                marker::write(&mut sentinel.seen, witness::FILE, &seen).unwrap();
+                assert!(marker::write(&mut sentinel.seen, witness::FILE, &seen).is_ok());
             }
         } else if let Some(named) = named.filter(|_| agreeing > 1 && sentinel.missed > DOWN_AFTER) {
             // A master that responds as a replica is given more time.
@@ -421,6 +426,7 @@ impl World {
                 role: Role::Isolated,
                 age: history.age,
                 led: history.led(),
+                origin: history.origin(),
                 has_lost_writes: false,
                 is_blank: false,
             };
@@ -439,7 +445,7 @@ impl World {
         if let Some((history, since)) = preparing {
             if !survey.stands_back() || since + PATIENCE <= self.now {
                 self.pods[me].preparing = None;
-                self.servers[me].start(history, self.now, &mut self.random);
+                self.servers[me].start(&history, self.now, &mut self.random);
             }
             return Ok(());
         }
@@ -462,7 +468,7 @@ impl World {
             }
             Decision::Follow(master) => self.servers[me].follow(master),
             Decision::Promote(named) => {
-                let chosen = named.member.unwrap();
+                let chosen = named.member.ok_or("a stranger is promoted")?;
                 note(format_args!(
                     "{}: server {me} promotes {named:?}: {members:?} {reports:?}",
                     self.now
@@ -541,7 +547,7 @@ impl World {
             for member in 0..self.servers.len() {
                 self.replicate(member, true);
                 self.servers[member].append(self.now);
-                if self.random.u8(..20) == 0 {
+                if self.saves && self.random.u8(..20) == 0 {
                     self.servers[member].rewrite(self.now);
                 }
             }
@@ -597,7 +603,7 @@ impl World {
                     let offset = self.servers[me].process.map_or(0, |it| it.offset);
                     match departure(offset, paused_at, seconds) {
                         Departure::PauseMaster => {
-                            paused_at = self.process(master, side).map(|it| it.offset)
+                            paused_at = self.process(master, side).map(|it| it.offset);
                         }
                         Departure::CatchUp => self.replicate(me, false),
                         Departure::Detach => break,
@@ -605,7 +611,7 @@ impl World {
                 }
                 self.record(me, true);
             }
-            _ => {}
+            _ => self.record(me, true),
         }
         self.pods[me].preparing = None;
         self.servers[me].stop(self.now);
@@ -695,7 +701,9 @@ impl World {
             11 => self.servers[member].volume.history.fuse = Some(self.random.u8(..8)),
             12 | 13 => {
                 (0..3).for_each(|index| self.set_sentinel(index, false));
-                order.into_iter().for_each(|member| self.cut_power(member));
+                for member in order {
+                    self.cut_power(member);
+                }
             }
             14 => self.partition(false),
             15 => self.partition(true),
@@ -768,13 +776,11 @@ impl World {
     }
 }
 
-pub(crate) fn history(seed: u64) -> Result<(), String> {
-    let mut random = Rng::with_seed(seed);
-    let (count, has_aof, is_gentle) =
-        (random.usize(2..=5), random.u8(..4) > 0, random.u8(..3) == 0);
+/// A release that has just begun to serve.
+fn install(mut random: Rng, count: usize, has_aof: bool, skews: [u64; 4]) -> Result<World, String> {
     let server = |_| Server {
         has_aof,
-        skew: [0, 0, 7, 3600][random.usize(..4)],
+        skew: skews[random.usize(..4)],
         ..Server::default()
     };
     let mut world = World {
@@ -786,6 +792,7 @@ pub(crate) fn history(seed: u64) -> Result<(), String> {
         min_replicas: [0, 1, 1, 1, 2][random.usize(..5)].min(count - 1),
         flakiness: 0,
         write_chance: [10, 50, 100][random.usize(..3)],
+        saves: true,
         consents: false,
         is_pristine: true,
         last_writable: 0,
@@ -798,6 +805,52 @@ pub(crate) fn history(seed: u64) -> Result<(), String> {
     ));
     world.recover()?;
     world.pass(6)?;
+    Ok(world)
+}
+
+/// Pods of chart 0.7 lose power, and the master has a much later snapshot than its replicas. These return first, and restart while
+/// they wait. Only times order such volumes, so the clocks are close.
+pub(crate) fn history_of_old_snapshots(seed: u64) -> Result<(), String> {
+    let mut random = Rng::with_seed(seed);
+    let count = random.usize(2..=5);
+    let mut world = install(random, count, false, [0, 0, 2, 7])?;
+    world.saves = false;
+    let seconds = world.random.u64(40..80);
+    world.pass(seconds)?;
+    let master = world
+        .master(world.sentinels[0].named, false)
+        .ok_or("there is no master")?;
+    world.servers[master].rewrite(world.now);
+    world.pass(1)?;
+    for member in 0..count {
+        world.cut_power(member);
+        world.servers[member].volume.forget_positions();
+    }
+    for index in 0..3 {
+        world.set_sentinel(index, false);
+        let disk = &mut world.sentinels[index].seen;
+        let mut old = disk.read().unwrap_or_default();
+        (old.age.position, old.holders) = (None, 0);
+        assert!(marker::write(disk, witness::FILE, &old).is_ok());
+        world.set_sentinel(index, true);
+    }
+    for _ in 0..world.random.u8(2..10) {
+        let member = world.random.usize(..count);
+        if member != master {
+            world.stop(member);
+            world.start(member);
+        }
+        let seconds = [0, 1, 4, 12, 30][world.random.usize(..5)];
+        world.pass(seconds)?;
+    }
+    world.recover()
+}
+
+pub(crate) fn history(seed: u64) -> Result<(), String> {
+    let mut random = Rng::with_seed(seed);
+    let (count, has_aof, is_gentle) =
+        (random.usize(2..=5), random.u8(..4) > 0, random.u8(..3) == 0);
+    let mut world = install(random, count, has_aof, [0, 0, 7, 3600])?;
     (world.flakiness, world.consents) = (
         if is_gentle || world.random.u8(..4) > 0 {
             0

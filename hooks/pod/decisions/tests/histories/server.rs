@@ -28,6 +28,8 @@ pub(crate) struct Volume {
     /// The file as of the last two syncs, the older first.
     synced: [Option<DataFile>; 2],
     pub history: MarkerDisk<History>,
+    /// The RDB file of the last full sync, and when it arrived.
+    received: Option<(SnapshotHeader, u64)>,
     /// Whether the history has not seen the last full sync yet, which takes up to a second. Such a copy counts as its older self.
     pub is_underrated: bool,
 }
@@ -41,6 +43,14 @@ impl Volume {
         self.file = self.synced[random.usize(..2)];
         self.settle();
         self.history.lose_power(random);
+    }
+
+    /// Leaves only the first line of the history, as chart 0.7 wrote it.
+    pub(crate) fn forget_positions(&mut self) {
+        let text = self.history.read().unwrap_or_default().text(false);
+        if let Some(old) = text.lines().next().and_then(History::parse) {
+            assert!(marker::write(&mut self.history, history::FILE, &old).is_ok());
+        }
     }
 
     pub(crate) fn settle(&mut self) {
@@ -63,7 +73,8 @@ pub(crate) struct Process {
     /// When it last heard from its master.
     pub contact: u64,
     pub history: History,
-    recorded: (u64, Writes),
+    /// When the history was last updated, with the writes and the number of the data file then.
+    recorded: (u64, (Writes, u64)),
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -99,23 +110,22 @@ impl Server {
             Some(file) if self.has_aof => DataAtStart::Aof {
                 written: file.written,
                 end: Self::aof_end(file),
+                snapshot: self.volume.received,
             },
             Some(file) => DataAtStart::Snapshot {
                 written: file.written,
                 header: file.header,
             },
         };
-        let history = History::at_start(self.volume.history.read(), data);
-        drop(marker::write(
-            &mut self.volume.history,
-            history::FILE,
-            &history,
-        ));
-        history
+        let disk = &mut self.volume.history;
+        History::begin(disk.read(), data, |it| {
+            marker::write(disk, history::FILE, it)
+        })
+        .0
     }
 
     /// Starts the server as a replica without a master. It keeps the replication ID of a snapshot, but not of an AOF.
-    pub(crate) fn start(&mut self, history: History, now: u64, random: &mut Rng) {
+    pub(crate) fn start(&mut self, history: &History, now: u64, random: &mut Rng) {
         let header = self.volume.file.and_then(|file| file.header);
         let SnapshotHeader { id, offset } = header.unwrap_or(SnapshotHeader {
             id: random.u64(..),
@@ -125,7 +135,7 @@ impl Server {
             writes: self.volume.writes(),
             id,
             offset,
-            history,
+            history: *history,
             ..Process::default()
         });
         if self.has_aof && self.volume.file.is_none() {
@@ -196,7 +206,7 @@ impl Server {
     }
 
     /// Receives all that a master has.
-    pub(crate) fn replicate(&mut self, master: Process, now: u64) {
+    pub(crate) fn replicate(&mut self, master: &Process, now: u64) {
         let Some(process) = &mut self.process else {
             return;
         };
@@ -208,6 +218,8 @@ impl Server {
         (process.writes, process.id, process.offset) = (master.writes, master.id, master.offset);
         (process.is_linked, process.contact) = (true, now);
         if is_full {
+            let Process { id, offset, .. } = *master;
+            self.volume.received = Some((SnapshotHeader { id, offset }, self.clock(now)));
             self.rewrite(now);
         }
     }
@@ -235,9 +247,9 @@ impl Server {
         let Some(process) = &mut self.process else {
             return true;
         };
-        let is_due = is_forced
-            || process.recorded.0 + history::PERIOD <= now
-            || process.recorded.1 != process.writes;
+        let data = (process.writes, file.map_or(0, |file| file.sequence));
+        let is_due =
+            is_forced || process.recorded.0 + history::PERIOD <= now || process.recorded.1 != data;
         if !is_due && !process.history.lacks_term(process.id) {
             return true;
         }
@@ -256,7 +268,7 @@ impl Server {
             standing,
             stored,
         });
-        process.recorded = (now, process.writes);
+        process.recorded = (now, data);
         let is_written =
             marker::write(&mut self.volume.history, history::FILE, &process.history).is_ok();
         self.volume.is_underrated &=

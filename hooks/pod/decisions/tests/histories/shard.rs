@@ -34,7 +34,10 @@ impl World {
             .for_each(|it| it.has_joined = true);
     }
 
-    fn prepare(&mut self, me: usize, mut history: History, since: u64) -> Result<(), String> {
+    fn prepare(&mut self, me: usize) -> Result<(), String> {
+        let Some((mut history, since)) = self.preparing[me] else {
+            return Ok(());
+        };
         let others: Vec<usize> = (0..self.servers.len())
             .filter(|other| *other != me)
             .collect();
@@ -97,7 +100,7 @@ impl World {
         }
         if chosen == me {
             self.preparing[me] = None;
-            self.servers[me].start(history, self.now, &mut self.random);
+            self.servers[me].start(&history, self.now, &mut self.random);
         }
         if me == self.master {
             self.epoch -= u64::from(chosen == me);
@@ -110,9 +113,7 @@ impl World {
         for _ in 0..seconds {
             self.now += 1;
             for me in 0..self.servers.len() {
-                if let Some((history, since)) = self.preparing[me] {
-                    self.prepare(me, history, since)?;
-                }
+                self.prepare(me)?;
             }
             let live = (0..self.servers.len()).filter_map(|it| {
                 Some((
@@ -151,7 +152,7 @@ impl World {
                 _ if index == self.master => {}
                 Some(master) => {
                     server.follow(self.master);
-                    server.replicate(master, self.now);
+                    server.replicate(&master, self.now);
                     server
                         .process
                         .iter_mut()
@@ -171,6 +172,7 @@ impl World {
 
     fn record(&mut self, is_forced: bool) {
         let master = Standing::Master {
+            member: self.master,
             accepts_writes: true,
             epoch: self.epoch,
             is_confirmed: true,
@@ -272,6 +274,7 @@ pub(crate) fn history(seed: u64) -> Result<(), String> {
                     world.end(me, 1);
                     note(format_args!("   and gets its snapshot of second {then}"));
                     world.servers[me].volume = volume;
+                    world.ledger.restore(then);
                     world.start(me);
                 }
             }
