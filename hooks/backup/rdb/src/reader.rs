@@ -65,6 +65,10 @@ pub struct FileMetadata {
     pub has_key_metadata: bool,
     /// The database that the replication stream had selected.
     pub stream_database: Option<u64>,
+    /// The first 64 bits of the replication ID.
+    pub replication_id: Option<u64>,
+    /// The replication offset at which the save began.
+    pub replication_offset: Option<u64>,
 }
 
 impl FileMetadata {
@@ -79,6 +83,16 @@ impl FileMetadata {
             b"repl-stream-db" => {
                 input.string(&mut value)?;
                 self.stream_database = String::from_utf8_lossy(&value).parse().ok();
+            }
+            b"repl-id" => {
+                input.string(&mut value)?;
+                value.truncate(16);
+                self.replication_id =
+                    u64::from_str_radix(&String::from_utf8_lossy(&value), 16).ok();
+            }
+            b"repl-offset" => {
+                input.string(&mut value)?;
+                self.replication_offset = String::from_utf8_lossy(&value).parse().ok();
             }
             b"aof-base" => {
                 input.string(&mut value)?;

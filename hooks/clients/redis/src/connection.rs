@@ -10,7 +10,7 @@ use redis::{AsyncConnectionConfig, Pipeline, RedisConnectionInfo, RedisError, Va
 use secrecy::{ExposeSecret, SecretString};
 use snafu::{OptionExt, ResultExt, Snafu};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite};
-use tokio::net::TcpStream;
+use tokio::net::{TcpStream, UnixStream};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, error::Elapsed, timeout_at};
 
@@ -199,6 +199,16 @@ impl Client {
         begun.map_err(late).context(NoAnswerSnafu { address })?
     }
 
+    /// Connects to the server at a Unix socket, which has no TLS.
+    ///
+    /// # Errors
+    /// As for [`Self::connect`].
+    pub async fn connect_socket(&self, address: &str) -> Result<Connection, CallError> {
+        let stream = UnixStream::connect(address).await;
+        let stream = stream.context(UnreachableSnafu { address })?;
+        self.handshake(address, stream).await
+    }
+
     /// Authenticates and selects the database on a connected stream.
     async fn handshake<S>(&self, address: &str, stream: S) -> Result<Connection, CallError>
     where
@@ -313,7 +323,8 @@ impl Connection {
     }
 
     /// Builds the error for a response of an unexpected form.
-    pub(crate) fn malformed(&self, expected: &'static str) -> CallError {
+    #[must_use]
+    pub fn malformed(&self, expected: &'static str) -> CallError {
         CallError::Malformed {
             address: self.address.clone(),
             expected,
@@ -333,7 +344,8 @@ impl Connection {
     }
 
     /// Wraps an error reply with the server's address.
-    pub(crate) fn refused(&self, refusal: ErrorReply) -> CallError {
+    #[must_use]
+    pub fn refused(&self, refusal: ErrorReply) -> CallError {
         CallError::Refused {
             address: self.address.clone(),
             refusal,

@@ -10,9 +10,9 @@ use sha2::{Digest, Sha256};
 use crate::connection::{CallError, Connection, ErrorReply};
 use crate::replies::bytes;
 
-/// A password hash that matches no password. The chart's `users.sh` adds it to every user from
+/// A password hash that matches no password. The pod program adds it to every user from
 /// `authentication.users`, which distinguishes those users from manually created ones.
-const DECLARED: &[u8; 65] = b"#0000000000000000000000000000000000000000000000000000000000000000";
+pub const DECLARED: &str = "#0000000000000000000000000000000000000000000000000000000000000000";
 
 /// The names of a server's ACL users except `default`: those declared in the values, and the others.
 pub(crate) async fn user_names(
@@ -21,7 +21,7 @@ pub(crate) async fn user_names(
     let (declared, others): (BTreeMap<_, _>, BTreeMap<_, _>) = users(server)
         .await?
         .into_iter()
-        .partition(|(_, rules)| rules.iter().any(|rule| rule == DECLARED));
+        .partition(|(_, rules)| rules.iter().any(|rule| rule == DECLARED.as_bytes()));
     Ok([declared, others].map(|users| users.into_keys().collect()))
 }
 

@@ -17,7 +17,7 @@ pub mod information;
 pub mod migration;
 pub mod nodes;
 pub mod passwords;
-mod replies;
+pub mod replies;
 pub mod request;
 pub mod role;
 pub mod site_role;
@@ -29,6 +29,7 @@ pub mod slots;
 pub mod sync_lock;
 
 pub use connection::{CallError, Client, Connection, Credentials, ErrorReply, Timeouts};
+pub use definitions::DECLARED;
 pub use information::InfoFields;
 pub use midships_client_tls::{ClientCertificate, TlsClientConfig, TlsError, TrustedCas};
 pub use nodes::{

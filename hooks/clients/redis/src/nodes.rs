@@ -159,6 +159,8 @@ pub struct Node {
     pub health: Health,
     /// Whether the handshake with the queried server is still in progress.
     pub is_meeting: bool,
+    /// When it last responded to the queried server, in Unix milliseconds of that server.
+    pub last_pong: u64,
     /// The configuration epoch. If two nodes claim a slot, the higher epoch wins.
     pub epoch: u64,
     /// The state of the queried server's link to the node.
@@ -244,7 +246,7 @@ impl FromStr for ClusterNodes {
 /// Parses one line into a node and its `myself` flag. Source: `clusterGenNodeDescription`.
 fn parse_line(text: &str) -> Result<(Node, bool), NodesError> {
     let parts: Vec<&str> = text.split(' ').collect();
-    let [id, address, flags, master, _, _, epoch, link, slots @ ..] = parts.as_slice() else {
+    let [id, address, flags, master, _, pong, epoch, link, slots @ ..] = parts.as_slice() else {
         return ShortSnafu {
             parts: parts.len(),
             line: text,
@@ -292,6 +294,7 @@ fn parse_line(text: &str) -> Result<(Node, bool), NodesError> {
         role,
         health,
         is_meeting: flags.contains(&"handshake"),
+        last_pong: number(pong)?,
         epoch: number(epoch)?,
         link,
         slots: Slots::default(),

@@ -47,7 +47,7 @@ pub struct PasswordRotationState {
 
 /// Queries the state of the password rotation.
 ///
-/// A Sentinel does not report its `auth-pass` for servers. This module and the chart's scripts
+/// A Sentinel does not report its `auth-pass` for servers. This module and the pod program
 /// always set that before `sentinel-pass`, so a current `sentinel-pass` implies that both are set.
 pub(crate) async fn rotation_state(
     server: &mut Connection,

@@ -10,7 +10,8 @@ pub(crate) fn bytes(value: Value) -> Option<Vec<u8>> {
 }
 
 /// Converts a flat array of alternating names and values into pairs.
-pub(crate) fn pairs(value: &Value) -> Option<Vec<(String, String)>> {
+#[must_use]
+pub fn pairs(value: &Value) -> Option<Vec<(String, String)>> {
     let Value::Array(parts) = value else {
         return None;
     };

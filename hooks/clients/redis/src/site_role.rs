@@ -29,8 +29,8 @@ pub enum RoleChangeCommand {
     Withdraw(String),
 }
 
-/// The prefix of an [`ANNOUNCED_IP`] value that is not an address, but tells the container's start
-/// script which role to start the server in.
+/// The prefix of an [`ANNOUNCED_IP`] value that is not an address, but tells the pod
+/// program which role to start the server in.
 const ORDER: &str = "midships-order-";
 
 /// Whether a server's [`Request::RoleStatus`](crate::Request::RoleStatus) shows a pending role
@@ -80,7 +80,7 @@ pub async fn give(
         RoleChangeCommand::Promote => ("promote", "NOSAVE"),
         RoleChangeCommand::Join => ("join", "NOSAVE"),
     };
-    // Check that the configuration file is writable, because the start script reads the requested
+    // Check that the configuration file is writable, because the pod program reads the requested
     // role from it after the restart.
     server.ask(&["CONFIG", "REWRITE"]).await?;
     // In one pipeline: store the requested role, shut down, and remove the request again. The

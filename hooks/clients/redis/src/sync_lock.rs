@@ -10,8 +10,8 @@ use crate::connection::{CallError, Connection, Credentials, add};
 use crate::replies::pairs;
 
 /// The invalid user or password that keeps a replica from reconnecting to its master. The
-/// container's start script writes the same text.
-const LOCKED: &str = "midships-sync-locked";
+/// pod program writes the same text at a start.
+pub const LOCKED: &str = "midships-sync-locked";
 const USER: &str = "masteruser";
 const PASSWORD: &str = "masterauth";
 

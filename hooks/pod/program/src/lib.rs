@@ -1,7 +1,70 @@
-//! The pod program.
+//! The first process of a server's container. It starts, watches and stops the server, with or without hook Jobs.
+//!
+//! [`supervisor`] is process 1, and decides nothing. It runs this program as `prepare`, which waits until the server may start and
+//! prints its command, and then as `agent`, which can be restarted alone. Both gather facts for `midships-pod-decisions`, and act.
+
+mod absence;
+mod environment;
+mod files;
+mod log;
+mod pins;
+mod place;
+mod redis;
+mod status;
+mod supervisor;
+mod volume;
+
+use std::process::ExitCode;
+
+use crate::environment::Role;
+
+/// The error is a message for the container's log.
+type Result<T = ()> = std::result::Result<T, Box<dyn std::error::Error>>;
+
+const USAGE: &str = "usage: midships-pod cli [--local] [ARGUMENT...] | why-unready | salvage [aof|rdb] | truncate-aof FILE | \
+                     start-without POD... --accept-data-loss";
 
 /// Runs the command line.
 #[must_use]
-pub fn main() -> std::process::ExitCode {
-    std::process::ExitCode::FAILURE
+pub fn main() -> ExitCode {
+    let arguments: Vec<_> = std::env::args_os().skip(1).collect();
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build();
+    let outcome = runtime.map_err(Into::into).and_then(|runtime| {
+        let outcome = runtime.block_on(dispatch(&arguments));
+        // A DNS lookup that has timed out must not delay the exit.
+        runtime.shutdown_background();
+        outcome
+    });
+    outcome.map_or_else(
+        |error| {
+            log::say(&error.to_string());
+            ExitCode::FAILURE
+        },
+        ExitCode::from,
+    )
+}
+
+async fn dispatch(arguments: &[std::ffi::OsString]) -> Result<u8> {
+    let words: Vec<_> = arguments.iter().map(|it| it.to_string_lossy()).collect();
+    match words.iter().map(AsRef::as_ref).collect::<Vec<&str>>()[..] {
+        ["run", role] => return supervisor::run(role.parse()?).await,
+        ["preflight"] => return redis::preflight::run().await,
+        ["prepare", role] => {
+            let command = redis::prepare(role.parse()?).await;
+            let command = command.inspect_err(|error| status::explain_end(&error.to_string()))?;
+            serde_json::to_writer(std::io::stdout(), &command)?;
+        }
+        ["agent", role] => redis::accompany(role.parse()?).await?,
+        ["place", directory] => place::program(directory)?,
+        ["own", owner] => place::own(owner)?,
+        ["cli", ..] => redis::cli::open(Role::of_container()?, &arguments[1..]).await?,
+        ["why-unready"] => status::require_ready()?,
+        ["salvage", ref source @ ..] => redis::data::salvage::run(source).await?,
+        ["truncate-aof", file] => redis::data::repair::truncate(file)?,
+        ["start-without", ref consent @ ..] => absence::give_up(&consent.join(" "))?,
+        _ => return Err(USAGE.into()),
+    }
+    Ok(0)
 }

@@ -362,6 +362,7 @@ impl SimulatedServer {
             role: known.role.clone(),
             health: Health::Well,
             is_meeting: known.meeting.is_some(),
+            last_pong: 0,
             epoch: known.epoch,
             link: ClusterBusLinkState::Connected,
             // A server ignores gossip about the new owner of a slot that it imports from another

@@ -1,0 +1,62 @@
+//! What a pod tells its peers, beside what its server tells them.
+
+use midships_pod_decisions::redis::history::{self, DataAtStart, History, Position};
+use midships_pod_decisions::redis::witness::Sighting;
+use serde::{Deserialize, Serialize};
+
+use crate::{Result, files, status};
+
+/// Pods of different chart versions read each other's facts, so fields can only be added.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Facts {
+    pub history: History,
+    /// Whether the server has served or replicated since its start.
+    pub has_joined: bool,
+    /// For how many seconds such a replica has not heard from its master.
+    pub silence: u64,
+    /// The position of a master that accepts writes, and the addresses of its replicas that are in sync.
+    pub progress: Option<(Position, Vec<String>)>,
+    /// Whether the pod is stopping.
+    pub is_leaving: bool,
+    /// What a Sentinel remembers of the master.
+    pub sighting: Option<Sighting>,
+}
+
+impl Facts {
+    pub(super) fn own() -> Self {
+        serde_json::from_str(&files::read(status::FACTS)).unwrap_or_default()
+    }
+
+    pub(super) fn publish(&self) -> Result {
+        files::update(status::FACTS, &serde_json::to_string(self)?)
+    }
+
+    /// Until when the server had the newest data, by this pod's clock if it has joined.
+    pub(super) fn time(&self) -> u64 {
+        if self.has_joined {
+            files::now().saturating_sub(self.silence)
+        } else {
+            self.history.age.time
+        }
+    }
+}
+
+pub(super) fn recorded_history() -> Option<History> {
+    History::parse(&files::read(history::FILE))
+}
+
+/// Records and publishes how new the data is, before the server touches its files.
+pub(super) fn record_start(history: History, is_cluster: bool) -> Result {
+    // A full volume must not keep the server from starting.
+    drop(files::update(history::FILE, &history.text(is_cluster)));
+    Facts {
+        history,
+        ..Facts::default()
+    }
+    .publish()
+}
+
+pub(super) fn history_at_start(data: DataAtStart) -> History {
+    History::at_start(recorded_history(), data)
+}

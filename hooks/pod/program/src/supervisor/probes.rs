@@ -1,0 +1,88 @@
+//! The status port: `/alive` and `/ready` for the kubelet, and `/facts` for peers. No request changes anything.
+
+use std::io;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::net::{TcpListener, TcpStream, UnixStream};
+use tokio::sync::{Mutex, Semaphore};
+use tokio::time::timeout;
+
+use crate::{Result, files, status};
+
+static HAS_SERVER: AtomicBool = AtomicBool::new(false);
+/// Callers must use up neither the container's memory nor the server's connections.
+static CALLERS: Semaphore = Semaphore::const_new(512);
+static PINGING: Mutex<()> = Mutex::const_new(());
+
+/// From now on, the container is alive only if the server responds. A start that waits for peers or for a repair is not killed.
+pub(super) fn expect_server() {
+    HAS_SERVER.store(true, Ordering::Relaxed);
+}
+
+pub(super) async fn listen() -> Result {
+    let port = status::port();
+    let addresses: [SocketAddr; 2] = [
+        (Ipv6Addr::UNSPECIFIED, port).into(),
+        (Ipv4Addr::UNSPECIFIED, port).into(),
+    ];
+    let listener = TcpListener::bind(&addresses[..]).await;
+    let listener =
+        listener.map_err(|error| format!("cannot listen on the status port {port}: {error}"))?;
+    tokio::spawn(async move {
+        while let Ok(permit) = CALLERS.acquire().await {
+            match listener.accept().await {
+                Ok((stream, _)) => drop(tokio::spawn(async move {
+                    (respond(stream).await, drop(permit))
+                })),
+                Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
+            }
+        }
+    });
+    Ok(())
+}
+
+async fn requested_path(stream: &mut TcpStream) -> io::Result<String> {
+    let mut lines = BufReader::with_capacity(512, stream.take(8192)).lines();
+    let request = lines.next_line().await?.unwrap_or_default();
+    // Closing a connection with unread headers would reset it.
+    while lines
+        .next_line()
+        .await?
+        .is_some_and(|header| !header.is_empty())
+    {}
+    Ok(request.split(' ').nth(1).unwrap_or_default().to_owned())
+}
+
+/// Any response counts, such as `LOADING`, `BUSY`, `NOAUTH` or too many clients.
+async fn ping() -> io::Result<u8> {
+    let _turn = PINGING.lock().await;
+    let mut server = UnixStream::connect(files::path(status::SOCKET)).await?;
+    // A server at its client limit has responded and closed the connection by now.
+    drop(server.write_all(b"PING\r\n").await);
+    server.read_u8().await
+}
+
+async fn respond(mut stream: TcpStream) -> io::Result<()> {
+    let path = timeout(Duration::from_secs(2), requested_path(&mut stream)).await??;
+    let is_alive = async {
+        !HAS_SERVER.load(Ordering::Relaxed)
+            || matches!(timeout(Duration::from_mins(1), ping()).await, Ok(Ok(_)))
+    };
+    let body = match path.as_str() {
+        "/alive" => is_alive.await.then(String::new),
+        "/ready" => status::require_ready().is_ok().then(String::new),
+        "/facts" => Some(files::read(status::FACTS)).filter(|facts| !facts.is_empty()),
+        _ => None,
+    };
+    let (code, body) = body.map_or(("503 Service Unavailable", String::new()), |body| {
+        ("200 OK", body)
+    });
+    let response = format!(
+        "HTTP/1.1 {code}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{body}",
+        body.len()
+    );
+    stream.write_all(response.as_bytes()).await
+}
