@@ -9,7 +9,9 @@ use midships_engine::step::{
 };
 
 use crate::objects::ObjectMetadataAccess;
-use crate::plans::{chart_update, claim_metadata, claims, protection, resize, revisions};
+use crate::plans::{
+    chart_update, claim_metadata, claims, old_scripts, protection, resize, revisions,
+};
 use crate::rollout::HelmRollout;
 use crate::snapshot::{ReleaseObjectSnapshot, SnapshotQuery};
 use crate::steps::{GuardStep, ObjectKind, StepGoal, TargetObject, observed};
@@ -82,10 +84,13 @@ impl<'a> GuardOperation<'a> {
                 .collect()
         };
         let goals = match self.stage {
-            GuardStage::Protect => vec![(
-                StepGoal::MembersProtected,
-                protection::protect(rollout, live),
-            )],
+            GuardStage::Protect => vec![
+                (
+                    StepGoal::MembersProtected,
+                    protection::protect(rollout, live),
+                ),
+                (StepGoal::OldScriptsKept, old_scripts::keep(rollout, live)),
+            ],
             GuardStage::Install => vec![(
                 StepGoal::BlankClaimsDeleted,
                 claims::of_workloads(rollout, live),
@@ -129,6 +134,10 @@ impl<'a> GuardOperation<'a> {
                     protection::surplus_services(rollout, live),
                 ),
                 (StepGoal::JobsDeleted, jobs()),
+                (
+                    StepGoal::OldScriptsDeleted,
+                    old_scripts::left_over(rollout, live),
+                ),
             ],
         };
         goals

@@ -3,6 +3,7 @@
 pub(crate) mod chart_update;
 pub(crate) mod claim_metadata;
 pub(crate) mod claims;
+pub(crate) mod old_scripts;
 pub(crate) mod protection;
 pub(crate) mod resize;
 pub(crate) mod revisions;

@@ -125,6 +125,7 @@ impl HelmRollout {
             has_revisions: self.rendering.keeps_pods,
             owners: self.rendering.owners.clone(),
             jobs: self.rendering.disabled_jobs.clone(),
+            old_scripts: self.rendering.old_scripts.clone(),
         }
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::batch::v1::Job;
-use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, PodTemplateSpec, Service};
+use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod, PodTemplateSpec, Service};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use serde::{Deserialize, Serialize};
 
@@ -26,6 +26,9 @@ pub struct SnapshotQuery {
     pub owners: Option<(String, String)>,
     /// The names of the Jobs to read. The guards delete those that exist.
     pub jobs: Vec<String>,
+    /// The name of the ConfigMap from which Redis pods of 0.7 and older run their scripts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub old_scripts: Option<String>,
 }
 
 /// The Kubernetes objects of a release at one point in time.
@@ -45,6 +48,10 @@ pub struct ReleaseObjectSnapshot {
     pub owners: Vec<OwnerReference>,
     /// The Jobs in [`SnapshotQuery::jobs`] that exist.
     pub jobs: Vec<Job>,
+    /// The ConfigMap [`SnapshotQuery::old_scripts`], if it exists.
+    pub old_scripts: Option<ConfigMap>,
+    /// The release's pods that belong to no StatefulSet, such as HAProxy's. Read only while that ConfigMap exists.
+    pub other_pods: Vec<Pod>,
 }
 
 impl ReleaseObjectSnapshot {
@@ -77,6 +84,17 @@ impl ReleaseObjectSnapshot {
     pub fn outdated(&self) -> impl Iterator<Item = (&StatefulSet, &Pod, &str)> {
         self.members()
             .filter_map(|(set, pod)| Some((set, pod, next_revision(set, pod)?)))
+    }
+
+    /// Whether a pod mounts a ConfigMap, or a StatefulSet would create one that does.
+    pub(crate) fn mounts(&self, config_map: &str) -> bool {
+        let mounts = |pod: &Pod| {
+            let volumes = spec(pod).volumes.iter().flatten();
+            let mut maps = volumes.filter_map(|volume| volume.config_map.as_ref());
+            maps.any(|map| map.name == config_map)
+        };
+        self.pods.iter().chain(&self.other_pods).any(mounts)
+            || self.sets.iter().any(|set| mounts(&template(set)))
     }
 
     /// Whether the new template of an outdated pod mounts a Secret that the pod does not.

@@ -37,6 +37,8 @@ pub enum ObjectKind {
     Service,
     /// A Job that the release no longer needs.
     Job,
+    /// The scripts of Redis pods of 0.7 and older.
+    ConfigMap,
 }
 
 /// An object that a step changes or deletes, with the metadata that it should have after a change.
@@ -102,6 +104,7 @@ impl TargetObject {
             ObjectKind::Claim => among(&snapshot.claims, &self.uid),
             ObjectKind::Service => among(&snapshot.services, &self.uid),
             ObjectKind::Job => among(&snapshot.jobs, &self.uid),
+            ObjectKind::ConfigMap => among(snapshot.old_scripts.as_slice(), &self.uid),
         }
     }
 
@@ -133,7 +136,7 @@ pub enum Command {
     Edit(TargetObject),
     /// Requests new resources for a running pod, or annotates the pod if the API server refuses.
     Resize(TargetObject),
-    /// Deletes a Service or a Job.
+    /// Deletes a Service, a Job or a ConfigMap.
     Delete(TargetObject),
     /// Deletes a StatefulSet and leaves its pods running.
     Orphan(TargetObject),
@@ -159,6 +162,8 @@ pub(crate) enum StepGoal {
     ClaimsLabeled,
     ReplacedClaimsMarked,
     UnprovisionedClaimsDeleted,
+    OldScriptsKept,
+    OldScriptsDeleted,
 }
 
 impl StepGoal {
@@ -191,6 +196,10 @@ impl StepGoal {
             Self::ReplacedClaimsMarked => "recording which PVCs are replaced after the apply",
             Self::UnprovisionedClaimsDeleted => {
                 "deleting the PVCs that the previous StorageClass never provisioned"
+            }
+            Self::OldScriptsKept => "keeping the scripts that pods of an older chart still run",
+            Self::OldScriptsDeleted => {
+                "deleting the scripts of an older chart, which no pod mounts"
             }
         }
     }
@@ -255,6 +264,9 @@ impl GuardStep {
                     .iter()
                     .any(|set| set.name() == target.name && !set.is_terminating());
                 (!has_broker).then(|| Command::Delete(target.clone()))
+            }
+            StepGoal::OldScriptsDeleted => {
+                (!snapshot.mounts(&target.name)).then(|| Command::Delete(target.clone()))
             }
             StepGoal::JobsDeleted => Some(Command::Delete(target.clone())),
             StepGoal::PodsResized => match Self::unresized(target, snapshot)? {

@@ -70,6 +70,13 @@ pub(crate) async fn read(
     for job in &scope.jobs {
         live.jobs.extend(client.get(job).await?);
     }
+    if let Some(name) = &scope.old_scripts {
+        live.old_scripts = client.get(name).await?;
+    }
+    if live.old_scripts.is_some() {
+        live.other_pods = client.list(&selector).await?;
+        live.other_pods.retain(|pod| pod.label(REVISION).is_empty());
+    }
     Ok(live)
 }
 
@@ -138,6 +145,7 @@ impl Adapter for GuardKubernetesClient {
             ObjectKind::Claim => json::<PersistentVolumeClaim>(client),
             ObjectKind::Service => json::<Service>(client),
             ObjectKind::Job => json::<Job>(client),
+            ObjectKind::ConfigMap => json::<ConfigMap>(client),
         };
         let written = match command {
             Command::DeleteClaim(claim) => {

@@ -14,7 +14,7 @@ use crate::rollout::{HelmRollout, served_pod};
 use crate::snapshot::ReleaseObjectSnapshot;
 use crate::steps::{ObjectKind, TargetObject};
 
-const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
+pub(super) const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
 const NO_PRUNE: &str = "Prune=false";
 const RESOURCE_POLICY: &str = "helm.sh/resource-policy";
 /// The annotation that shows that the hook, and not the user, set Helm's resource policy.
@@ -55,7 +55,10 @@ fn is_kept_by_user(object: &dyn ObjectMetadataAccess) -> bool {
 }
 
 /// Returns the object's Argo CD sync options, with `Prune=false` added or removed.
-fn sync_options(object: &dyn ObjectMetadataAccess, is_protected: bool) -> Option<String> {
+pub(super) fn sync_options(
+    object: &dyn ObjectMetadataAccess,
+    is_protected: bool,
+) -> Option<String> {
     let others = object
         .annotation(SYNC_OPTIONS)
         .split(',')

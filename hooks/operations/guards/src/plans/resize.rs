@@ -4,7 +4,7 @@
 
 use k8s_openapi::api::core::v1::PodTemplateSpec;
 
-use super::revisions::{NEXT_TEMPLATE, SKIPPED_TEMPLATE};
+use super::revisions::{NEXT_TEMPLATE, SKIPPED_TEMPLATE, ignore_hook_image, runs_hook_image};
 use crate::objects::{ObjectMetadataAccess, REVISION, is_ready};
 use crate::resources::{ResourcesByContainer, amounts};
 use crate::rollout::HelmRollout;
@@ -19,6 +19,14 @@ fn growth(old: &PodTemplateSpec, new: &PodTemplateSpec) -> Option<ResourcesByCon
     // Ignore the grace period, which the chart derives from the memory limit. It cannot change in
     // place, and applies from the next restart.
     own.termination_grace_period_seconds = wanted.termination_grace_period_seconds;
+    for spec in [&mut *own, &mut *wanted] {
+        ignore_hook_image(spec);
+        // The chart's init containers have the resources of the server, and have ended.
+        let init = spec.init_containers.iter_mut().flatten();
+        for container in init.filter(|container| runs_hook_image(container)) {
+            container.resources = None;
+        }
+    }
     for (container, wanted) in own
         .containers
         .iter_mut()
@@ -69,6 +77,30 @@ mod tests {
 
     use super::*;
     use crate::objects::parse;
+
+    #[test]
+    fn only_the_charts_own_init_containers_need_not_grow() {
+        let pod = |command: &str, hook: &str, memory: &str| {
+            let resources = json!({"limits": {"memory": memory}});
+            let init = json!({"name": "program", "image": hook, "args": [command], "resources": resources});
+            parse(
+                json!({"spec": {"initContainers": [init], "containers": [{"name": "server", "resources": resources}]}}),
+            )
+        };
+        for (command, hook, expected) in [
+            ("place", "1", true),
+            ("own", "2", true),
+            ("other", "1", false),
+        ] {
+            let grown = growth(&pod(command, "1", "1Gi"), &pod(command, hook, "2Gi"));
+            let names = grown.map(|it| it.into_keys().collect::<Vec<_>>());
+            assert_eq!(
+                names,
+                expected.then(|| vec!["server".to_owned()]),
+                "{command}"
+            );
+        }
+    }
 
     #[test]
     fn only_more_cpu_or_memory_is_a_growth() {

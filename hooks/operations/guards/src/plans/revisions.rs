@@ -18,7 +18,7 @@ const SCALE_DOWN: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-v
 /// The pod label that a `NetworkPolicy` selects. It can be set on a running pod too.
 const CHECKS_DEFAULTS: &str = "midships/checks-defaults";
 /// The subcommands with which server pods run the hook image.
-const HOOK_COMMANDS: [&str; 3] = ["place", "rabbitmq-agent", "service-address"];
+const HOOK_COMMANDS: [&str; 4] = ["own", "place", "rabbitmq-agent", "service-address"];
 
 fn containers(spec: &mut PodSpec) -> impl Iterator<Item = &mut Container> {
     spec.init_containers
@@ -27,17 +27,15 @@ fn containers(spec: &mut PodSpec) -> impl Iterator<Item = &mut Container> {
         .chain(&mut spec.containers)
 }
 
-fn ignore_hook_image(spec: &mut PodSpec) {
-    for container in containers(spec) {
-        if container
-            .args
-            .iter()
-            .flatten()
-            .next()
-            .is_some_and(|command| HOOK_COMMANDS.contains(&command.as_str()))
-        {
-            container.image = None;
-        }
+/// Whether a container runs the hook image.
+pub(super) fn runs_hook_image(container: &Container) -> bool {
+    let command = container.args.iter().flatten().next();
+    command.is_some_and(|command| HOOK_COMMANDS.contains(&command.as_str()))
+}
+
+pub(super) fn ignore_hook_image(spec: &mut PodSpec) {
+    for container in containers(spec).filter(|container| runs_hook_image(container)) {
+        (container.image, container.image_pull_policy) = (None, None);
     }
 }
 
@@ -49,8 +47,6 @@ fn ignore_probes_and_spelling(spec: &mut PodSpec) {
             container.liveness_probe,
             container.readiness_probe,
         ) = Default::default();
-        let variables = container.env.get_or_insert_default();
-        variables.retain(|variable| variable.name != "MIDSHIPS_RARE_PROBES");
         if let Some(image) = &mut container.image {
             *image = image
                 .trim_start_matches("docker.io/")
@@ -183,6 +179,17 @@ mod tests {
     }
 
     #[test]
+    fn a_new_pod_program_restarts_nothing_but_a_new_owner_does() {
+        let pod = |image: &str, policy: &str, owner: &str| {
+            let container = |args: [&str; 2]| json!({"image": image, "imagePullPolicy": policy, "command": ["/midships-pod"], "args": args});
+            json!({"spec": {"initContainers": [container(["own", owner]), container(["place", "/scripts"])], "containers": []}})
+        };
+        let old = || pod("hook:1", "Never", "999:999");
+        assert!(same(old(), pod("hook:2", "IfNotPresent", "999:999")));
+        assert!(!same(old(), pod("hook:2", "Never", "1000:999")));
+    }
+
+    #[test]
     fn the_only_copy_is_not_restarted_for_probes_or_the_spelling_of_its_image() {
         let old = json!({"spec": {"containers": [{"image": "library/redis:7", "startupProbe": {"periodSeconds": 2}}]}});
         for (image, expected) in [
@@ -190,7 +197,7 @@ mod tests {
             ("docker.io/library/redis:8", false),
             ("mirror/redis:7", false),
         ] {
-            let new = json!({"spec": {"containers": [{"image": image, "env": [{"name": "MIDSHIPS_RARE_PROBES"}]}]}});
+            let new = json!({"spec": {"containers": [{"image": image, "startupProbe": {"periodSeconds": 1}}]}});
             assert!(!same(old.clone(), new.clone()));
             assert_eq!(
                 is_equivalent([parse(old.clone()), parse(new)], true),

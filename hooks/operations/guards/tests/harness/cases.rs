@@ -137,7 +137,7 @@ fn annotate(cluster: &mut Cluster, uid: &str, key: &str, value: &str) {
 }
 
 /// Whether a step that was planned earlier still acts on a cluster.
-fn acts(step: &GuardStep, rollout: &HelmRollout, cluster: &Cluster) -> bool {
+pub(crate) fn acts(step: &GuardStep, rollout: &HelmRollout, cluster: &Cluster) -> bool {
     let mut seen = Responses::new(0, Memory::new());
     seen.answers
         .insert(rollout.scope(), Ok(Arc::new(cluster.live.clone())));

@@ -2,5 +2,6 @@
 #![cfg(test)]
 
 mod cases;
+mod old_scripts;
 mod simulator;
 mod volumes;

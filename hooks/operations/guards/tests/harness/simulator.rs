@@ -73,6 +73,11 @@ impl Cluster {
                 .iter_mut()
                 .map(|it| (ObjectKind::Job, &mut it.metadata)),
         )
+        .chain(
+            live.old_scripts
+                .iter_mut()
+                .map(|it| (ObjectKind::ConfigMap, &mut it.metadata)),
+        )
         .collect()
     }
 
@@ -206,6 +211,7 @@ impl Simulation for Cluster {
         self.live.claims.retain(|it| stays(it));
         self.live.services.retain(|it| stays(it));
         self.live.jobs.retain(|it| stays(it));
+        self.live.old_scripts.take_if(|it| !stays(it));
     }
 
     fn fingerprint(&self) -> String {
