@@ -67,12 +67,11 @@ def launch(chart: str, labels: dict[str, str], name: str) -> tuple[str, int]:
 
 
 def steady_probes(container: dict[str, Any], port: int) -> dict[str, Any]:
-    """A container's probes at their own periods, each as one command or one connection."""
+    """A container's probes at their own periods, each as one connection."""
     probes = {}
     for name in {"readinessProbe", "livenessProbe"} & container.keys():
-        ping = {"exec": {"command": ["redis-cli", "-p", str(port), "ping"]}}
         timing = {key: container[name][key] for key in ("periodSeconds", "timeoutSeconds", "failureThreshold")}
-        probes[name] = (ping if "exec" in container[name] else {"tcpSocket": {"port": port}}) | timing
+        probes[name] = {"tcpSocket": {"port": port}} | timing
     return probes | {"startupProbe": {"tcpSocket": {"port": port}, "periodSeconds": 1, "failureThreshold": 400}}
 
 

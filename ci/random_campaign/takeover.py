@@ -14,7 +14,7 @@ from .subject import Outcome, Subject
 
 SHARED_TUNING = ("databases", "bundledModules")
 FENCE = 900_000
-# The source's readiness probe records whether its writes are stopped.
+# The source's pod records whether its writes are stopped.
 PROBE_SECONDS = 7
 
 

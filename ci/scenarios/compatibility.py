@@ -16,7 +16,7 @@ from .chart_release import ChartRelease, Helm
 from .kubernetes import lives
 from .load import TOPIC, Load
 from .rabbitmq_release import RabbitMQ, declared
-from .redis_load import Filling
+from .redis_load import Filling, RedisLoad
 from .redis_release import CLUSTER, SENTINEL, STANDALONE, RedisRelease
 from .release import OPEN, OpenRelease, Release
 from .trial import Trial, scenario, until
@@ -114,9 +114,11 @@ def released_checkout(trial: Trial, commit: str, profile: str = "dev") -> Path:
         shutil.copytree(ROOT / ".cargo", checkout / ".cargo", dirs_exist_ok=True)
         settings = re.search(r"^\[profile\.dev\].*?(?=^\[profile\.release\])", (ROOT / "Cargo.toml").read_text(), re.M | re.S)[0]
         (checkout / "profile.toml").write_text(re.sub(r"(?m)^midships-.*\n", "", settings))
-        build = ["cargo", "build", "--locked", "--config=profile.toml", "--workspace", "--bin=midships-hook", "--target-dir=target"]
-        output([*build, f"--profile={profile}"], cwd=checkout, env={**os.environ, "CARGO_INCREMENTAL": "0"})
-        next(checkout.glob("target/*/*/midships-hook")).rename(checkout / "midships-hook")
+        build = ["cargo", "build", "--locked", "--config=profile.toml", "--workspace", "--target-dir=target", f"--profile={profile}"]
+        names = ["midships-hook", *(["midships-pod"] if (checkout / "hooks/pod").exists() else [])]
+        output([*build, *(f"--bin={name}" for name in names)], cwd=checkout, env={**os.environ, "CARGO_INCREMENTAL": "0"})
+        for name in reversed(names):
+            next(checkout.glob(f"target/*/*/{name}")).rename(checkout / name)
         if profile == "release":
             (checkout / "optimized").touch()
     return checkout
@@ -129,7 +131,10 @@ def released_chart(release: ChartRelease, commit: str, profile: str = "dev") -> 
     if commit not in PUSHED:
         with tempfile.TemporaryDirectory(prefix="midships-released-") as directory:
             image = Path(directory, "hook.tar")
-            output([program("midships"), "image", "--allow-large-images", "--binary", checkout / "midships-hook", "--out", image])
+            hook = shutil.copy(checkout / "midships-hook", directory)
+            # `midships image` requires a pod program, which the charts up to 0.7 neither have nor run.
+            shutil.copy(checkout / "midships-pod" if (checkout / "hooks/pod").exists() else program("midships-pod"), directory)
+            output([program("midships"), "image", "--allow-large-images", "--binary", hook, "--out", image])
             release.bed.testbed("push", image, f"{commit}/hook:{version}")
         PUSHED.add(commit)
     release.values.pop("hook", None)  # the scenario defaults set hook.outputLogs, which the first release does not have
@@ -144,11 +149,12 @@ def install_released(release: ChartRelease, checkout: Path) -> None:
     release.install(chart=released_chart(release, checkout.name))
 
 
-def upgrade(release: ChartRelease) -> None:
-    """Upgrades to the working tree, which must not restart a server."""
+def upgrade(release: ChartRelease, *, restarts: bool = False) -> None:
+    """Upgrades to the working tree, which must not restart a server unless `restarts` is set."""
     before = lives(release.pods())
     release.trial.figure(f"{release.chart_name} upgrade", f"{release.succeed('upgrade'):.1f} s")
-    release.trial.equal(lives(release.pods()), before, f"uid and restarts of the {release.chart_name} pods after the upgrade")
+    if not restarts:
+        release.trial.equal(lives(release.pods()), before, f"uid and restarts of the {release.chart_name} pods after the upgrade")
     members = release.bed.api.list("statefulsets", release.namespace)
     owners = {owner["name"] for member in members for owner in member["metadata"].get("ownerReferences", [])}
     release.trial.check(f"{release.full_name}-after" not in owners, "a hook object still owns a StatefulSet")
@@ -161,11 +167,12 @@ def refuse_new_defaults(release: ChartRelease) -> None:
     release.kept = kept
 
 
-def roll_back(release: ChartRelease) -> None:
-    """Rolls back to the first revision, which must not restart a server."""
+def roll_back(release: ChartRelease, *, restarts: bool = False) -> None:
+    """Rolls back to the first revision, which must not restart a server unless `restarts` is set."""
     before, result = lives(release.pods()), Helm.rollback(release, 1).finish()
     release.trial.equal(result.returncode, 0, f"exit code of the rollback to the released chart ({result.stderr[-2000:]})")
-    release.trial.equal(lives(release.pods()), before, "uid and restarts of the pods after the rollback")
+    if not restarts:
+        release.trial.equal(lives(release.pods()), before, "uid and restarts of the pods after the rollback")
 
 
 def install_filled(release: RedisRelease, commit: str) -> Filling:
@@ -183,13 +190,20 @@ def read_back(release: RedisRelease, filling: Filling) -> None:
 
 
 def check_redis(release: RedisRelease, checkout: Path) -> None:
-    """The keys survive the upgrade, a rollback, a second upgrade and a rolling restart."""
-    filling = install_filled(release, checkout.name)
+    """No write is lost while the upgrade, a rollback and a second upgrade exchange scripts and pod program. A third restarts nothing."""
+    trial, filling = release.trial, install_filled(release, checkout.name)
     refuse_new_defaults(release)
+    for change in (upgrade, roll_back, upgrade):
+        load = RedisLoad(trial, release.target(), rate=200, keys=2_000)
+        change(release, restarts=True)
+        load.go_on()
+        load.finish(failed=None, has_outages=True)
+        expected = len(release.pods()) if change is roll_back else 0
+        trial.equal(len(release.without_program()), expected, f"pods that run scripts after `{change.__name__}`")
+        trial.equal({restarts for _, restarts in lives(release.pods()).values()}, {0}, "restarts of containers")
+        read_back(release, filling)
     upgrade(release)
-    filling.check()
-    roll_back(release)
-    filling.check()
+    trial.equal(trial.bed.api.get("configmaps", release.namespace, f"{release.full_name}-scripts"), None, "the ConfigMap of the scripts")
     release.renew("annotation", {"server": RESTART}, "server")
     read_back(release, filling)
 

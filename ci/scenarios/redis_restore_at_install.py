@@ -13,7 +13,7 @@ VERSION = "Redis 7.4"
 
 def rejects_clients(release: RedisRelease) -> set[bool]:
     """Whether each server denies access to keys."""
-    return {"NOPERM" in release.run(pod, ". /scripts/server.sh; greet; ask get heartbeat; true") for pod in release.pod_names()}
+    return {"NOPERM" in release.run(pod, "sh /scripts/cli.sh --local get heartbeat 2>&1; true") for pod in release.pod_names()}
 
 
 def waiting(trial: Trial, namespace: str, chart: str, values: Values) -> RedisRelease:

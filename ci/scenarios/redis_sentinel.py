@@ -23,18 +23,10 @@ ROUNDS = int(os.environ.get("MIDSHIPS_ROUNDS", "20"))
 HEALED = 120
 # What an unplanned loss of the master may cost: what was on its way to the replicas.
 ON_THE_WAY = 5_000
-# Begins a script in the container of a Sentinel, with what its own scripts have.
-BESIDE_SENTINEL = ". /scripts/server.sh; . /scripts/sentinels.sh; . /scripts/this-sentinel.sh; greet"
-# Asks a Sentinel as its own scripts do.
-ASK_SENTINEL = f'{BESIDE_SENTINEL}; ask "$@"'
-# Has a Sentinel forget the master and tells it of that one again, with time to connect after each command, as on a busy node.
-TEACH_SLOWLY = """master="$(ask sentinel get-master-addr-by-name "$master_name" | sed -n 1p)"
-{
-  echo "sentinel remove $master_name"
-  lesson "$master" | while read -r command; do printf '%s\\n' "$command"; sleep 0.3; done
-} | ask"""
+# Asks a Sentinel in the way that pods with and without the pod program have.
+ASK_SENTINEL = 'sh /scripts/cli.sh "$@" 2>&1'
 # Tells a Sentinel the right password, and does not reset it.
-TELL_PASSWORD = "show_password | ask"
+TELL_PASSWORD = f'printf %s "$(cat /config/password/password)" | sh /scripts/cli.sh -x SENTINEL set {MASTER} auth-pass'
 
 
 class Set(RedisRelease):
@@ -145,19 +137,21 @@ def losses(trial: Trial, version: str) -> None:
 
 
 def check_password_comes_late(release: Set) -> None:
-    """A Sentinel that has connected to the master without the password, or with a wrong one, gets to watch it once it is told."""
+    """A Sentinel that has forgotten the master watches it again, and so does one that has connected with a wrong password."""
     pod = release.pod_names("sentinel")[0]
 
-    def watches_after(script: str, seconds: int) -> None:
-        release.run(pod, f"{BESIDE_SENTINEL}\n{script}", container="sentinel")
+    def watches(seconds: int) -> None:
         # Only a master that has taken the password tells of its replicas.
         until(f"{pod} knows the replicas again", lambda: len(release.priorities(pod)) == 2 and release.flags(pod) == "master", seconds)
 
-    watches_after(TEACH_SLOWLY, 20)
+    trial, removed = release.trial, release.sentinel(pod, "SENTINEL", "remove", MASTER)
+    trial.equal(removed.strip(), "OK", "the removal of the master")
+    watches(30)
     release.sentinel(pod, "SENTINEL", "set", MASTER, "auth-pass", "wrong")
     release.sentinel(pod, "SENTINEL", "reset", MASTER)
     until(f"{pod} misses the master", lambda: "s_down" in release.flags(pod), 30)
-    watches_after(TELL_PASSWORD, 120)
+    trial.equal(release.run(pod, TELL_PASSWORD, container="sentinel").strip(), "OK", "the change of the password")
+    watches(120)
 
 
 def check_gone(load: RedisLoad, when: str, most: int = ON_THE_WAY) -> None:

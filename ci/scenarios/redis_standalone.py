@@ -19,7 +19,8 @@ from .trial import Trial, scenario, until
 NODE_PORT = 30_385  # beside those of HAProxy's scenarios
 METRICS_PORT = 9121
 # Begins a script: finds the file at whose end the server writes.
-LAST_FILE = 'cd /data && . /scripts/aof.sh && { read_manifest || true; } && file="$aof_last" && '
+LAST_FILE = """cd /data && file=appendonly.aof && manifest=appendonlydir/appendonly.aof.manifest &&
+if [ -e $manifest ]; then file="appendonlydir/$(grep ' type i' $manifest | tail -n 1 | cut -d ' ' -f 2)"; fi && """
 
 
 @scenario(
@@ -63,10 +64,11 @@ def check_end_repaired(release: RedisRelease, pod: str) -> None:
     trial = release.trial
     until("no file is being written anew", lambda: release.information(pod, "persistence")["aof_rewrite_in_progress"] == "0", 60)
     keys = release.cli(pod, "DBSIZE")
-    # A crash tears a write at a block boundary. The stopped server would get no further probe, so its record is kept as it is.
+    # A crash tears a write at a block boundary. The pod would then record no further size, so its record is kept as it is.
     torn = r"""printf '*3\r\n$3\r\nSET\r\n$999\r\n' >>"$file" && printf "%0$((512 - $(wc -c <"$file") % 512))d" 0 >>"$file" """
-    damaged = release.run(pod, f'{LAST_FILE}chmod a-w "$had_aof" && {torn} && sha256sum <"$file"')
+    damaged = release.run(pod, f'{LAST_FILE}mkdir midships-has-aof.part && {torn} && sha256sum <"$file"')
     replace(trial, release, pod)
+    release.run(pod, "rmdir /data/midships-has-aof.part")
     trial.equal(release.cli(pod, "DBSIZE"), keys, "keys after the end was cut off")
     trial.equal(release.run(pod, LAST_FILE + 'sha256sum <"$file.damaged-1"'), damaged, "digest of the file that is kept")
 
@@ -81,7 +83,8 @@ def check_middle_refused(release: RedisRelease, pod: str) -> None:
     damaged = release.run(pod, digest)
     api.delete("pods", release.namespace, pod)
     log = [*release.bed.kubectl, "logs", "--namespace", release.namespace, pod]
-    remedy = until("the log tells what to do", lambda: re.search(r"valid writes follow.*sh -c '(.*)'", command_result(log).stdout), 120, every=1)
+    advice = re.compile(r"valid writes follow.* -- (\S+ truncate-aof \S+)\. ")
+    remedy = until("the log tells what to do", lambda: advice.search(command_result(log).stdout), 120, every=1)
     trial.equal(release.run(pod, digest), damaged, "digest of the file while the start is refused")
     release.run(pod, remedy[1])
     release.await_ready()

@@ -15,7 +15,6 @@ from .argo import as_list, as_objects
 from .bed import ROOT, VERSION, merged, output
 from .compatibility import released_chart, released_checkout
 from .gitops import check_keys, write_keys
-from .kubernetes import lives
 from .offerings import publish
 from .post_render import TEAM, through, write
 from .trial import Trial, scenario
@@ -204,9 +203,8 @@ def released_case(commit: str) -> Case:
 
 
 def move_to_this_version(reader: Reader, command: UpgradeCommand) -> None:
-    """Moves to the published chart and its hook image, from the network that reaches the registry. No server restarts."""
+    """Moves to the published chart and its hook image, from the network that reaches the registry. The server gets the pod program."""
     release, bed, home = reader.release, reader.release.bed, reader.laptop.home
-    before = lives(release.pods())
     source = ["--registry", bed.publish(), "--version", VERSION, *bed.plain, "--set", "hook.image.repository=null"]
     environment = ["env", f"HOME={home}", f"PATH={home / 'bin'}:{os.defpath}"]
     printed = output(bed.net(*environment, "midships", "upgrade", release.name, "-n", release.namespace, "--yes", *source))
@@ -214,4 +212,4 @@ def move_to_this_version(reader: Reader, command: UpgradeCommand) -> None:
     reader.trial.check(versions in printed, f"the preview lacks the versions:\n{printed}")
     newest = command.helm("history")[-1]
     reader.trial.equal((newest["status"], newest["chart"]), ("deployed", f"redis-{VERSION}"), "the newest revision")
-    reader.trial.equal(lives(release.pods()), before, "UID and restarts of the server")
+    reader.trial.equal(release.without_program(), [], "servers that still run scripts")

@@ -13,6 +13,7 @@ import recipes
 import recipes_haproxy
 import recipes_rabbitmq
 import recipes_redis
+import recipes_redis_bare
 import recipes_redis_conda
 from control_network import in_network
 from places import CACHE, PARTS, REGISTRY, REGISTRY_ADDRESS, BedError, fingerprint, lock, run, say
@@ -24,12 +25,13 @@ NAMES = [
     *(f"rocketmq:{version}" for version in ROCKETMQ),
     *(f"redis:{version}" for version in recipes_redis.REDIS),
     *recipes_redis_conda.NAMES,
+    *recipes_redis_bare.NAMES,
     *(f"valkey:{version}" for version in recipes_redis.VALKEY),
     "redis_exporter:1",
     *(f"haproxy:{version}" for version in recipes_haproxy.SUITES),
     *(f"rabbitmq:{series}" for series in recipes_rabbitmq.SERIES),
 ]
-RECIPES = {**recipes.RECIPES, **recipes_redis.RECIPES, **recipes_haproxy.RECIPES, **recipes_rabbitmq.RECIPES}
+RECIPES = {**recipes.RECIPES, **recipes_redis.RECIPES, **recipes_redis_bare.RECIPES, **recipes_haproxy.RECIPES, **recipes_rabbitmq.RECIPES}
 # Where an image is in the registry, which is where Docker Hub has it.
 OWNERS = {
     "rocketmq": "apache",
@@ -62,6 +64,8 @@ def built(name):
     files = [*INGREDIENTS, *([OWN_INGREDIENTS[family]] if family in OWN_INGREDIENTS else [])]
     if name in recipes_redis_conda.NAMES:
         files.append("recipes_redis_conda.py")
+    if name in recipes_redis_bare.NAMES:
+        files += ["recipes_redis.py", "recipes_redis_bare.py"]
     key = fingerprint(*(PARTS / file for file in files))
     place = CACHE / "images" / f"{name.replace(':', '-')}-{key}"
     with lock(CACHE / "images.lock", "building images"):
