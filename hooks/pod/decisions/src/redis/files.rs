@@ -211,8 +211,10 @@ impl DataFiles {
             .chain([&MANIFEST])
             .filter(|path| self.size(path) > 0)
             .filter_map(|path| self.modified(path));
+        let base = manifest.base.as_deref().and_then(numbered);
         let end = AofEnd {
-            sequence: manifest.sequence,
+            // A rewrite begins with a new increment, and ends with a new base.
+            sequence: manifest.sequence + base.map_or(0, |(number, _)| number),
             bytes: files.iter().map(|path| self.size(path)).sum(),
         };
         (end, written.max().unwrap_or_default())

@@ -47,16 +47,17 @@ pub(super) fn recorded_history() -> Option<History> {
 }
 
 /// Records and publishes how new the data is, before the server touches its files.
-pub(super) fn record_start(history: History, is_cluster: bool) -> Result {
+pub(super) fn record_start(data: DataAtStart, is_cluster: bool) -> Result<History> {
+    let write = |history: &History| {
+        files::update(history::FILE, &history.text(is_cluster))
+            .map_err(|error| std::io::Error::other(error.to_string()))
+    };
     // A full volume must not keep the server from starting.
-    drop(files::update(history::FILE, &history.text(is_cluster)));
+    let (history, _) = History::begin(recorded_history(), data, write);
     Facts {
         history,
         ..Facts::default()
     }
-    .publish()
-}
-
-pub(super) fn history_at_start(data: DataAtStart) -> History {
-    History::at_start(recorded_history(), data)
+    .publish()?;
+    Ok(history)
 }

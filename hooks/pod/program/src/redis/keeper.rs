@@ -14,7 +14,7 @@ use super::sentinels::{self, Addresses, Release};
 use super::session::{self, Local, Replication, Session};
 use super::settings::{CLOSED, Keeps, Settings, listed};
 use super::{shards, standby};
-use crate::environment::{self, Role};
+use crate::environment::{self, Role, split_ordinal};
 use crate::status::{self, Told};
 use crate::{Result, files};
 
@@ -26,7 +26,7 @@ pub(super) struct Keeper {
     pub facts: Facts,
     addresses: Addresses,
     /// When the history was last written, and what showed a change of the data then.
-    recorded: Option<(Instant, [Option<u64>; 3])>,
+    recorded: Option<(Instant, [Option<u64>; 5])>,
     /// When a replica last heard from its master.
     contact: Instant,
     /// When a master of a cluster was last found ready. That check costs more than the rest of a round.
@@ -168,22 +168,25 @@ impl Keeper {
         let (accepts_writes, is_standby) = flags;
         let (id, offset, before) = (info.id("master_replid"), info.offset(), self.facts.history);
         self.facts.progress = None;
+        let is_unlinked = !info.is_master() && !info.is_linked();
         let silence = info.value("master_last_io_seconds_ago").unwrap_or(0);
-        if !info.is_master() && !info.is_linked() {
-            return Ok(());
+        if !is_unlinked {
+            self.contact = Instant::now()
+                .checked_sub(Duration::from_secs(silence))
+                .unwrap_or(self.contact);
+            self.facts.has_joined |= self.role == Role::Cluster;
         }
-        self.contact = Instant::now()
-            .checked_sub(Duration::from_secs(silence))
-            .unwrap_or(self.contact);
-        self.facts.has_joined |= self.role == Role::Cluster;
         let changes = [
             "rdb_changes_since_last_save",
             "rdb_last_save_time",
             "aof_current_size",
+            "aof_base_size",
+            "aof_rewrite_in_progress",
         ]
         .map(|field| info.value(field));
         let lacks_term = before.lacks_term(id)
             && !is_standby
+            && !is_unlinked
             && !is_recent(self.older_master.filter(|_| !info.is_master()));
         let is_due = is_forced
             || lacks_term
@@ -203,10 +206,13 @@ impl Keeper {
                     (0, false)
                 };
                 Standing::Master {
+                    member: usize::try_from(split_ordinal(&environment::pod()).1)?,
                     accepts_writes,
                     epoch,
                     is_confirmed,
                 }
+            } else if is_unlinked {
+                Standing::Unlinked
             } else if is_standby || (!lacks_term && before.lacks_term(id)) {
                 Standing::ReplicaOfOlderChart
             } else if lacks_term {

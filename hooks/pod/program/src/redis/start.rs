@@ -1,6 +1,6 @@
 //! Prepares a server's start: waits until it may start, readies its files, and writes its configuration.
 
-use midships_pod_decisions::redis::history::SALVAGED;
+use midships_pod_decisions::redis::history::{History, SALVAGED};
 
 use super::image::{self, Version};
 use super::passwords::Secret;
@@ -114,10 +114,10 @@ pub(super) async fn prepare(role: Role) -> Result<Vec<String>> {
     let alive_at = facts::recorded_history()
         .map(|history| history.age.time)
         .filter(|time| *time > 0 && keeps != Keeps::Nothing);
-    let history = facts::history_at_start(data::at_start(keeps));
-    if role != Role::Standalone {
-        facts::record_start(history, role == Role::Cluster)?;
-    }
+    let history = match role {
+        Role::Standalone => History::default(),
+        _ => facts::record_start(data::at_start(keeps), role == Role::Cluster)?,
+    };
     if keeps != Keeps::Nothing {
         data::prepare(keeps, &declared, &version).await?;
     } else if !is_promoted {

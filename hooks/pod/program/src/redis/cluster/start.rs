@@ -5,8 +5,9 @@ use midships_pod_decisions::redis::history::{self, History};
 
 use super::{reclaim, returning};
 use crate::environment::{self, split_ordinal, variable};
+use crate::redis::facts::Facts;
 use crate::redis::settings::{Keeps, Settings};
-use crate::redis::{data, facts, nodes_file, shards};
+use crate::redis::{data, nodes_file, shards};
 use crate::{Result, files, log};
 
 const DOMAIN: &str = "midships-domain";
@@ -108,7 +109,11 @@ pub(in crate::redis) async fn prepare(
     };
     if shards::has_slots(&nodes.myself) && !shards::peers().is_empty() {
         returning::yield_to_replica(&nodes.myself, &mut history, alive_at, keeps).await?;
-        facts::record_start(history, true)?;
+        Facts {
+            history,
+            ..Facts::default()
+        }
+        .publish()?;
         // On its own, a master that a failover has replaced would serve its old data for one node timeout.
         files::mark(shards::UNCONFIRMED)?;
         settings.add(&format!("min-replicas-to-write {UNCONFIRMED_REPLICAS}"));

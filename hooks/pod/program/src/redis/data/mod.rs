@@ -100,6 +100,7 @@ pub(super) fn snapshot_header() -> Option<SnapshotHeader> {
 /// What the server will load. It must be called before [`prepare`], whose conversions would make old data look new.
 pub(super) fn at_start(keeps: Keeps) -> DataAtStart {
     let found = scan();
+    let saved = found.modified(SNAPSHOT).map(|time| time.as_secs());
     if !has_data(keeps) {
         DataAtStart::None
     } else if found.has_aof() {
@@ -107,10 +108,11 @@ pub(super) fn at_start(keeps: Keeps) -> DataAtStart {
         DataAtStart::Aof {
             written: written.as_secs(),
             end,
+            snapshot: snapshot_header().zip(saved),
         }
     } else {
         DataAtStart::Snapshot {
-            written: found.modified(SNAPSHOT).unwrap_or_default().as_secs(),
+            written: saved.unwrap_or(0),
             header: snapshot_header(),
         }
     }

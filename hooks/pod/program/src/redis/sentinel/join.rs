@@ -95,6 +95,7 @@ pub(in crate::redis) async fn prepare(
                 role: Role::Isolated,
                 age: history.age,
                 led: history.led(),
+                origin: history.origin(),
                 ..*me
             };
         }

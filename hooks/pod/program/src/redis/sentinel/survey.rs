@@ -3,7 +3,7 @@
 use futures::future::join_all;
 use midships_client_redis::InfoFields;
 use midships_pod_decisions::redis::election::{Member, Role, SentinelReport};
-use midships_pod_decisions::redis::history::Age;
+use midships_pod_decisions::redis::history::{Age, Origin};
 
 use crate::redis::facts::Facts;
 use crate::redis::sentinels::{self, Release};
@@ -89,6 +89,7 @@ impl Peer {
             role: Role::Silent,
             age: Age::default(),
             led: None,
+            origin: Origin::default(),
             has_lost_writes: false,
             is_blank: false,
         };
@@ -138,6 +139,7 @@ impl Peer {
             role,
             age: history.live_age(info.id("master_replid"), info.offset(), time),
             led: history.led(),
+            origin: history.origin(),
             has_lost_writes: role == Role::Isolated && history.unsaved.is_some(),
             is_blank: false,
         }
