@@ -102,6 +102,7 @@ export const chineseRules = {
   "memory-fits": "maxmemory 至少为 16 MB，且至少比内存上限小 24 MB。请提高 server.resources.limits.memory 或调整 memory.percent。",
   "volume-holds-data": "存储容量至少应为 maxmemory 的 2 倍（RDB）或 3 倍（AOF）。请增大 persistence.storage.size 或减小内存。",
   "grace-period-covers-stop": "至少为 60 秒，每 32 MB 内存上限再加 1 秒；填 0 则自动计算。",
+  "status-port-is-free": "状态端口已被 Redis、exporter 或 Sidecar 占用。请将 statusPort 改为其他端口。",
   "threads-are-of-version-6": "多线程需要 6.0 或更高版本。",
   "tls-is-of-version-6": "TLS 需要 6.0 或更高版本。",
   "takeover-has-role": "接管期间，replication.role 必须是 Standby 或 Primary。",

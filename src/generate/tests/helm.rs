@@ -26,6 +26,7 @@ mod portals;
 mod rabbitmq_chart;
 mod readability;
 mod redis_charts;
+mod redis_pods;
 mod released_inputs;
 mod rendering;
 mod rocketmq_pods;

@@ -106,6 +106,7 @@ fn remove_newer_keys(values: &mut Value) {
             "lostNodes",
             "discardUnreadMessages",
             "discardLostSlots",
+            "statusPort",
         ] {
             members.remove(key);
         }

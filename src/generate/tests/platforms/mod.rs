@@ -297,54 +297,6 @@ fn an_older_own_tag_is_replaced_and_an_older_tag_elsewhere_is_refused() {
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
-fn rare_probes_keep_the_deadlines_of_frequent_ones() {
-    let root = checkout_with_cluster();
-    for (chart, deadlines) in [
-        ("redis-sentinel", vec![60, 180]),
-        ("redis-cluster", vec![180; 3]),
-    ] {
-        let install = |mut values: Value| {
-            values["hook"]["image"]["pullPolicy"] = json!("Never");
-            deploy(root.path(), chart, &[], values).unwrap()
-        };
-        // Returns the servers' period.
-        let period = |objects: &[Value]| {
-            let mut period = 0;
-            for (set, deadline) in stateful_sets(objects).into_iter().zip(&deadlines) {
-                let container = &set["spec"]["template"]["spec"]["containers"][0];
-                let field = |name: &str| container["livenessProbe"][name].as_u64().unwrap();
-                period = field("periodSeconds");
-                // The time from the first failure to the last.
-                let span = period * (field("failureThreshold") - 1);
-                assert_eq!(span, deadline - if period == 10 { 10 } else { 0 });
-                let is_marked = container.to_string().contains("MIDSHIPS_RARE_PROBES");
-                assert_eq!(is_marked, period == 30);
-                // The latest time at which a hung process becomes unready.
-                let field = |name: &str| container["readinessProbe"][name].as_u64().unwrap();
-                let unready =
-                    field("periodSeconds") * field("failureThreshold") + field("timeoutSeconds");
-                if container["name"] == "sentinel" {
-                    assert_eq!(unready, 20);
-                    assert_eq!(field("periodSeconds"), field("timeoutSeconds"));
-                    assert_eq!(field("periodSeconds"), if is_marked { 10 } else { 5 });
-                }
-            }
-            period
-        };
-        assert_eq!(period(&install(json!({}))), 30);
-        for values in [
-            json!({"server": {"pod": {"livenessProbe": {"timeoutSeconds": 20}}}}),
-            json!({"server": {"pod": {"readinessProbe": {"periodSeconds": 20}}}}),
-            json!({"authentication": {"usersSecretName": "users"}}),
-            json!({"metrics": {"enabled": true}}),
-        ] {
-            assert_eq!(period(&install(values)), 10);
-        }
-    }
-}
-
-#[test]
-#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn a_release_suits_a_managed_cluster() {
     const KEY: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
     let root = checkout_with_cluster();

@@ -105,15 +105,20 @@ fn the_pod_of_a_server_changes_only_with_what_it_reads_at_its_start() {
         "persistence: {flush: Always, rewritePercent: 50}",
         "persistence: {mode: Both}",
         "tuning: {timeoutSeconds: 60, lazyFreeing: false, configuration: {hz: 20}}",
-        "hook: {image: {tag: other}}",
+        "hook: {resources: {limits: {memory: 256Mi}}}",
         "commonLabels: {team: orders}",
         "outside: {type: NodePort}",
         "haproxy: {enabled: true}",
     ] {
         assert_eq!(pod(values), base, "{values}");
     }
+    // The post-upgrade Job spares a pod that differs only in this image.
+    let image = format!("midships/hook:{}", env!("CARGO_PKG_VERSION"));
+    let other = pod("hook: {image: {tag: other}}");
+    assert_eq!(other.replace("midships/hook:other", &image), base);
     for values in [
         "version: Valkey 9.1",
+        "statusPort: 7001",
         "persistence: {mode: Snapshots}",
         "tuning: {databases: 32}",
         "tuning: {configuration: {rdbchecksum: false}}",
