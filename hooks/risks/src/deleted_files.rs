@@ -2,7 +2,7 @@
 //! them again.
 //!
 //! Such files are visible only from inside the pod. The Jobs of a Redis release may not exec into
-//! pods, but the pod's own probe rewrites the files.
+//! pods, but the pod itself rewrites the files.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -11,12 +11,13 @@ use futures::{StreamExt, stream};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use midships_client_kubernetes::caller::Result;
+use midships_client_kubernetes::exec::Output;
 use midships_client_kubernetes::fields::{component_of, data_mount, has_condition};
-use midships_client_kubernetes::{Client, UserFacingError};
+use midships_client_kubernetes::{Client, UserFacingError, pod_program};
 
 use crate::stop_risk::StopRisk;
 
-/// The shell command that lists a container's open, deleted files. [`parse`] reads its output.
+/// The shell command that lists the open, deleted files of a container without the pod program. [`parse`] reads its output.
 pub const LIST: &str = "ls -l /proc/[0-9]*/fd 2>/dev/null | grep ' (deleted)$'";
 const AT_ONCE: usize = 16;
 const TIMEOUT: Duration = Duration::from_secs(8);
@@ -39,19 +40,30 @@ pub fn parse(listing: &str, directory: &str) -> BTreeSet<String> {
     files.filter(has_data).map(str::to_owned).collect()
 }
 
-async fn run(client: &Client, pod: &Pod, script: &str) -> Option<String> {
+async fn run(client: &Client, pod: &Pod, command: &[String]) -> Option<Output> {
     let (container, _) = data_mount(pod)?;
-    let command = ["sh", "-c", script].map(str::to_owned);
     let output = client
-        .exec(&pod.name_any(), container, &command, TIMEOUT)
+        .exec(&pod.name_any(), container, command, TIMEOUT)
         .await;
-    Some(output.ok()?.stdout)
+    output.ok()
+}
+
+/// The response of a pod's Redis server, which is empty if the exec fails.
+async fn ask(client: &Client, pod: &Pod, words: &[&str]) -> String {
+    let mut command = Vec::from(pod_program::command(pod, "cli"));
+    command.extend(["--local"].iter().chain(words).map(ToString::to_string));
+    let output = run(client, pod, &command).await;
+    output.map(|it| it.stdout).unwrap_or_default()
 }
 
 /// Returns the deleted data files that a pod's server has open, or `None` if the exec into the pod
 /// fails.
 pub(crate) async fn find(client: &Client, pod: &Pod) -> Option<BTreeSet<String>> {
-    Some(parse(&run(client, pod, LIST).await?, data_mount(pod)?.1))
+    let command = pod_program::inspection(pod, &["deleted"], &["sh", "-c", LIST]);
+    let output = run(client, pod, &command).await?;
+    // `grep` also fails when it finds nothing.
+    let is_complete = output.failure.is_none() || !pod_program::runs_in(pod);
+    is_complete.then_some(parse(&output.stdout, data_mount(pod)?.1))
 }
 
 /// Returns those of `files` that are still open a moment later, or `None` if the exec into the pod
@@ -95,10 +107,10 @@ pub async fn save_redis(client: &Client, pods: &[Pod]) -> Result<()> {
         if find(client, &pod).await.is_none_or(|files| files.is_empty()) {
             return Ok(());
         }
-        run(client, &pod, "sh /scripts/cli.sh --local BGREWRITEAOF").await;
+        ask(client, &pod, &["BGREWRITEAOF"]).await;
         let mut state = String::new();
         for _ in 0..POLLS {
-            state = run(client, &pod, "sh /scripts/cli.sh --local INFO persistence").await.unwrap_or_default();
+            state = ask(client, &pod, &["INFO", "persistence"]).await;
             if !state.contains("aof_rewrite_in_progress:1") && !state.contains("aof_rewrite_scheduled:1") {
                 break;
             }

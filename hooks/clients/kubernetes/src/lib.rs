@@ -30,6 +30,7 @@ pub mod nodes;
 pub mod objects;
 pub mod pinning;
 pub mod place;
+pub mod pod_program;
 pub mod release;
 pub mod resources;
 pub mod store;

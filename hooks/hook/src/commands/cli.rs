@@ -6,9 +6,9 @@ use std::process::Command;
 
 use clap::Args;
 use k8s_openapi::api::core::v1::Pod;
-use midships_client_kubernetes::ContextSelection;
 use midships_client_kubernetes::fields::{component_of, has_condition, main_container};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
+use midships_client_kubernetes::{ContextSelection, pod_program};
 
 use crate::input::arguments::ReleaseArguments;
 use crate::kubernetes::lookup::with_release;
@@ -25,7 +25,7 @@ pub(crate) struct CliArguments {
     arguments: Vec<String>,
 }
 
-/// Replaces this process with `kubectl exec`. The scripts in the pods log in, and lead from any server to the master.
+/// Replaces this process with `kubectl exec`. The pods' own commands log in, and lead from any server to the master.
 pub(crate) fn open(CliArguments { named, arguments }: &CliArguments) -> Exit {
     with_release(
         named.namespace.as_deref(),
@@ -41,12 +41,14 @@ pub(crate) fn open(CliArguments { named, arguments }: &CliArguments) -> Exit {
             let target = servers
                 .min_by_key(|pod| !has_condition(pod, "Ready"))
                 .and_then(|pod| {
-                    Some((
-                        pod.metadata.name.as_ref()?,
-                        &main_container(pod.spec.as_ref()?)?.name,
-                    ))
+                    let container = &main_container(pod.spec.as_ref()?)?.name;
+                    let client = match container.as_str() {
+                        "rabbitmq" => vec!["rabbitmqctl".to_owned()],
+                        _ => pod_program::command(pod, "cli").into(),
+                    };
+                    Some((pod.metadata.name.as_ref()?, container, client))
                 });
-            let Some((pod, container)) = target else {
+            let Some((pod, container, client)) = target else {
                 log::complain(&format!(
                     "release {} has no server pod; run `doctor`",
                     named.release
@@ -71,10 +73,6 @@ pub(crate) fn open(CliArguments { named, arguments }: &CliArguments) -> Exit {
             if let Some(file) = selection.kubeconfig {
                 kubectl.arg("--kubeconfig").arg(file);
             }
-            let client: &[&str] = match container.as_str() {
-                "rabbitmq" => &["rabbitmqctl"],
-                _ => &["sh", "/scripts/cli.sh"],
-            };
             let error = kubectl.arg("--").args(client).args(arguments).exec();
             log::complain(&format!(
                 "unable to run kubectl: {error}; install it, and add it to PATH"

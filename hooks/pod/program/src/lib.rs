@@ -6,6 +6,7 @@
 mod absence;
 mod environment;
 mod files;
+mod inspect;
 mod log;
 mod pins;
 mod place;
@@ -60,6 +61,7 @@ async fn dispatch(arguments: &[std::ffi::OsString]) -> Result<u8> {
         ["place", directory] => place::program(directory)?,
         ["own", owner] => place::own(owner)?,
         ["cli", ..] => redis::cli::open(Role::of_container()?, &arguments[1..]).await?,
+        ["inspect", ref question @ ..] => inspect::run(question)?,
         ["why-unready"] => status::require_ready()?,
         ["salvage", ref source @ ..] => redis::data::salvage::run(source).await?,
         ["truncate-aof", file] => redis::data::repair::truncate(file)?,

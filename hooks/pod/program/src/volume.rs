@@ -7,7 +7,7 @@ use std::path::Path;
 use crate::environment::{self, PROGRAM};
 use crate::{Result, files, log};
 
-const USAGE: &str = "/run/redis/volume-usage";
+pub(crate) const USAGE: &str = "/run/redis/volume-usage";
 
 /// Restores the owner's access to the files, as after a careless copy, and logs whether the volume accepts a write. The server is
 /// started either way, since it can run on a full volume.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use midships_client_kubernetes::fields::{data_mount, has_condition};
-use midships_client_kubernetes::{ApplyMode, Error};
+use midships_client_kubernetes::{ApplyMode, Error, pod_program};
 use midships_engine::step::Problem;
 use midships_operations_guards::GuardStage;
 use midships_operations_guards::objects::ObjectMetadataAccess;
@@ -203,7 +203,7 @@ fn check_fit(run: &JobRun<'_, impl Environment>, one: &VolumeReplacement) -> Res
 fn measure(env: &impl Kubernetes, pod: Option<Pod>) -> Result<u64, String> {
     let pod = pod.ok_or("it does not exist")?;
     let (container, path) = data_mount(&pod).ok_or("it has no data volume")?;
-    let command = ["du", "-sk", path].map(str::to_owned);
+    let command = pod_program::inspection(&pod, &["size"], &["du", "-sk", path]);
     let output = env.exec(pod.name(), container, &command);
     let output = output.map_err(|error| error.to_string())?;
     // Ignore the exit code. `du` fails if it may not read `lost+found`, but still prints a total.

@@ -11,7 +11,7 @@ use super::catalog::FindingKind;
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::ReleaseSnapshot;
-use super::start_wait::{CONSENT, PeerWait, SCRIPT};
+use super::start_wait::{CONSENT, PeerWait};
 
 const ADVICE: &str = "Bring the missing pods back with their volumes, and the start continues by itself. If they are gone for good, this \
                       command starts WITHOUT the data that only they have.";
@@ -28,13 +28,19 @@ pub(super) fn report(absence: &PeerWait, seen: &ReleaseSnapshot, pod: &Pod, foun
             .collect::<Vec<_>>()
             .join(" "),
     );
+    let words: Vec<_> = absence
+        .pods
+        .iter()
+        .map(String::as_str)
+        .chain([CONSENT])
+        .collect();
     let container = data_mount(pod).map_or("", |(container, _)| container);
     found.add(
         FindingKind::PeerAwaited,
         format!("pod {name} waits for {pods}: {}", absence.reason),
         Remedy::inspect(
             ADVICE,
-            seen.exec(&name, container, &format!("{SCRIPT} {pods} {CONSENT}")),
+            seen.pod_command(&name, container, "start-without", &words),
         ),
     );
 }
@@ -59,7 +65,7 @@ pub(super) fn examine_shards(
         let (Some(replica), absent) = (present.first(), absent.join(" ")) else {
             continue;
         };
-        // Skip a master whose start script is waiting for its peers. It is not lost, and a separate
+        // Skip a master whose start is waiting for its peers. It is not lost, and a separate
         // finding reports it.
         let waits = |pod: &str| seen.unready.get(pod).is_some_and(|it| it.absence.is_some());
         let has_master = present.iter().any(|pod| masters.contains(&pod.as_str()))

@@ -3,9 +3,10 @@
 
 use std::path::Path;
 
+use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use midships_client_kubernetes::nodes::data_claim;
-use midships_client_kubernetes::{ContextSelection, Pvc};
+use midships_client_kubernetes::{ContextSelection, Pvc, pod_program};
 use midships_model::condition::at;
 use midships_model::fields::StorageMode;
 use midships_model::fields::quantity::thousandths;
@@ -131,15 +132,47 @@ impl ReleaseSnapshot {
         ))
     }
 
-    /// Builds a command that runs the server's own CLI in a container, with the release's
-    /// credentials.
-    pub(crate) fn client(&self, pod: &str, container: &str, words: &[&str]) -> String {
-        let words: Vec<_> = words.iter().map(|word| quote(word)).collect();
+    fn pod_named(&self, name: &str) -> Option<&Pod> {
+        self.pods.iter().find(|pod| pod.name_any() == name)
+    }
+
+    /// Builds a command that runs `cli`, `salvage` or `start-without` in a container, in the form that its pod has.
+    pub(crate) fn pod_command(
+        &self,
+        pod: &str,
+        container: &str,
+        name: &str,
+        words: &[&str],
+    ) -> String {
+        let start = self.pod_named(pod).map_or_else(
+            || pod_program::script(name),
+            |pod| pod_program::command(pod, name),
+        );
+        let words = start
+            .iter()
+            .map(String::as_str)
+            .chain(words.iter().copied());
         self.exec(
             pod,
             container,
-            &format!("sh /scripts/cli.sh {}", words.join(" ")),
+            &words.map(quote).collect::<Vec<_>>().join(" "),
         )
+    }
+
+    /// Builds a command that prints a file of a container.
+    pub(crate) fn print_file(&self, pod: &str, container: &str, path: &str) -> String {
+        let program = if self.pod_named(pod).is_some_and(pod_program::runs_in) {
+            &format!("{} inspect file", pod_program::PATH)
+        } else {
+            "cat"
+        };
+        self.exec(pod, container, &format!("{program} {}", quote(path)))
+    }
+
+    /// Builds a command that runs the server's own CLI in a container, with the release's
+    /// credentials.
+    pub(crate) fn client(&self, pod: &str, container: &str, words: &[&str]) -> String {
+        self.pod_command(pod, container, "cli", words)
     }
 
     /// Returns `--force-conflicts` if Helm uses server-side apply, which otherwise refuses to take

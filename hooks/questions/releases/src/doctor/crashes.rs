@@ -4,13 +4,14 @@ use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use midships_client_kubernetes::fields::data_mount;
+use midships_client_kubernetes::pod_program;
 
 use super::absence;
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::ReleaseSnapshot;
 use super::reason_code::{CodedLine, first_sentence};
-use super::start_failure::{SALVAGE, StartFailureCause};
+use super::start_failure::StartFailureCause;
 use crate::details::{has_condition, running_containers};
 
 /// How long after a container crash `doctor` still reports it.
@@ -89,7 +90,7 @@ fn repair(
     let name = pod.name_any();
     let remains = data_mount(pod)
         .filter(|_| CodedLine::parse(line).is_some_and(|coded| coded.arguments == ["salvage"]))
-        .map(|(container, _)| seen.exec(&name, container, SALVAGE));
+        .map(|(container, _)| seen.pod_command(&name, container, "salvage", &[]));
     let rebuild = || {
         let mut advice = "Replace its volume from its peers. The Job refuses, and names the data, if that would lose any.".to_owned();
         if let Some(command) = &remains {
@@ -125,7 +126,7 @@ fn repair(
             FindingKind::DataDamaged,
             rebuild_or_accept(
                 "No other pod has the data. Restore a backup, or run this to start WITHOUT the writes that only the lost file had.",
-            ).unwrap_or_else(|| salvage(seen, &name, line)),
+            ).unwrap_or_else(|| salvage(seen, pod, line)),
         ),
     }
 }
@@ -155,7 +156,9 @@ fn permissions(seen: &ReleaseSnapshot, pod: &Pod) -> Remedy {
 /// Suggests the command that starts a server whose data is damaged and has no copy on another pod.
 /// It discards only the data from the damaged file or position on, because the server cannot start
 /// otherwise.
-fn salvage(seen: &ReleaseSnapshot, pod: &str, line: &str) -> Remedy {
+fn salvage(seen: &ReleaseSnapshot, pod: &Pod, line: &str) -> Remedy {
+    let (name, has_program) = (pod.name_any(), pod_program::runs_in(pod));
+    let in_shell = |script: String| format!("sh -c '{script}'");
     // The file name comes from a log and ends up in a shell command, so allow only harmless
     // characters.
     let is_plain = |word: &&str| {
@@ -163,34 +166,38 @@ fn salvage(seen: &ReleaseSnapshot, pod: &str, line: &str) -> Remedy {
             .all(|it| it.is_ascii_alphanumeric() || "/.-".contains(it))
     };
     let coded = CodedLine::parse(line).filter(|coded| coded.arguments.iter().all(is_plain));
-    let (container, loss, script) = match coded
+    let (container, loss, command) = match coded
         .as_ref()
         .map(|coded| (coded.code, &coded.arguments[..]))
     {
         Some(("aof-corrupt", [file])) => (
             "server",
             "keep a copy of the file and DISCARD all writes after the damage",
-            format!(
-                ". /scripts/server.sh && cp {file} {file}.before && echo y | \"$check\" --fix {file}"
-            ),
+            if has_program {
+                format!("{} truncate-aof {file}", pod_program::PATH)
+            } else {
+                in_shell(format!(
+                    ". /scripts/server.sh && cp {file} {file}.before && echo y | \"$check\" --fix {file}"
+                ))
+            },
         ),
         Some(("commit-log-truncated", [file, size])) => (
             "broker",
             "start WITHOUT the messages that were cut off and those in later files",
-            format!("truncate -s {size} {file}"),
+            in_shell(format!("truncate -s {size} {file}")),
         ),
         Some(("commit-log-gap", [file])) => (
             "broker",
             "start WITHOUT the messages of the missing file",
-            format!("rm {file}"),
+            in_shell(format!("rm {file}")),
         ),
         _ => {
             let advice = "No other pod has the data. Repair or remove the file that its log names, or restore a backup.";
-            return seen.read_log(advice, pod);
+            return seen.read_log(advice, &name);
         }
     };
     Remedy::fix(
         format!("No other pod has the data. Restore a backup, or run this to {loss}."),
-        seen.exec(pod, container, &format!("sh -c '{script}'")),
+        seen.exec(&name, container, &command),
     )
 }

@@ -6,10 +6,10 @@ use std::time::Duration;
 use futures::{StreamExt, stream};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use midships_client_kubernetes::Client;
 use midships_client_kubernetes::fields::data_mount;
 use midships_client_kubernetes::growth::REPLACE_ANNOTATION;
 use midships_client_kubernetes::nodes::data_claim;
+use midships_client_kubernetes::{Client, pod_program};
 use midships_model::fields::ByteQuantity;
 use midships_model::monitoring::common::CommonThresholds;
 use midships_model::monitoring::forecast::VolumeForecastWindows;
@@ -30,7 +30,7 @@ const TIMEOUT: Duration = Duration::from_secs(8);
 const FULL: u64 = 1024;
 /// Above this usage, in percent, a broker rejects messages whatever its configuration says.
 const BROKER_FULL: u32 = 90;
-/// The files in which the pods' start scripts record the history of disk usage.
+/// The files in which the pods record the history of disk usage.
 const HISTORIES: &str =
     "/run/redis/volume-usage /run/midships/volume-usage /var/rocketmq/volume-usage";
 
@@ -75,17 +75,19 @@ async fn read(client: &Client, pod: &Pod, container: &str, path: &str) -> Result
         "df -Pk {path} | tail -n 1; date +%s; cat {HISTORIES} 2>/dev/null; {}",
         deleted_files::LIST
     );
-    let (name, command) = (pod.name_any(), ["sh", "-c", &script].map(str::to_owned));
+    let name = pod.name_any();
+    let command = pod_program::inspection(pod, &["disk"], &["sh", "-c", &script]);
     let output = client.exec(&name, container, &command, TIMEOUT).await?;
-    let mut disk = parse(&output.stdout, path)
-        .ok_or_else(|| UserFacingError::unusable(format!("pod {name}: df gave no result")))?;
+    let mut disk = parse(&output.stdout, path).ok_or_else(|| {
+        UserFacingError::unusable(format!("pod {name}: the volume could not be measured"))
+    })?;
     disk.deleted = deleted_files::confirm(client, pod, disk.deleted)
         .await
         .unwrap_or_default();
     Ok(disk)
 }
 
-/// Parses the output of the measuring script. The file system name in `df` may contain spaces, so
+/// Parses the output of the measurement. The file system name in `df` may contain spaces, so
 /// the columns are counted from the end.
 fn parse(output: &str, path: &str) -> Option<DiskUsage> {
     let mut lines = output.lines();

@@ -1,4 +1,4 @@
-//! The reason codes of our start scripts, probes and agents. A message begins with `[code argument...]`, and the rest is for people.
+//! The reason codes of our start scripts, probes, agents and pod program. A message begins with `[code argument...]`, and the rest is for people.
 //! `docs/design/marker-files.md` lists them.
 
 /// A message with a reason code.

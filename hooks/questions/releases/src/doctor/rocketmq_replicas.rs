@@ -9,7 +9,6 @@ use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::ReleaseSnapshot;
 use super::rocketmq_survey::ClusterSnapshot;
-use super::start_failure::SALVAGE;
 use crate::access::ReleaseConnectionInfo;
 use crate::api::Result;
 use crate::families::rocketmq::connect;
@@ -175,7 +174,7 @@ pub(super) fn examine(
             Remedy::fix(
                 "Restart the broker to index its commit log again, before that queue gets new messages. Messages of deleted topics can \
                  return. After `mqadmin cleanExpiredCQ`, no repair is needed, and this finding ends with the queue's next message.",
-                seen.exec(&master, "broker", &format!("{SALVAGE} reindex")),
+                seen.pod_command(&master, "broker", "salvage", &["reindex"]),
             ),
         );
     }

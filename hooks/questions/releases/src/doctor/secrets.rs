@@ -96,7 +96,7 @@ fn restore(
 ) -> Remedy {
     let copies = missing.values().map(|mount| {
         let (container, path) = mount.file.as_ref().filter(|_| seen.is_ready(&mount.pod))?;
-        let copy = seen.exec(&mount.pod, container, &format!("cat {}", quote(path)));
+        let copy = seen.print_file(&mount.pod, container, path);
         Some(format!("{copy} >\"$keys\"/{}", quote(&mount.key)))
     });
     let Some(copies) = copies.collect::<Option<Vec<_>>>() else {

@@ -14,9 +14,6 @@ pub(super) enum StartFailureCause {
     Data,
 }
 
-/// The command that a start script names when it waits for an operator to accept the remaining files.
-pub(super) const SALVAGE: &str = "sh /scripts/salvage.sh";
-
 /// The lowercase log phrases of the operating system, Redis, Erlang and Java that indicate each cause.
 const PHRASES: [(StartFailureCause, &[&str]); 5] = [
     (
@@ -117,7 +114,7 @@ pub(super) fn of_log<'a>(
             found.clear();
         } else if code == "volume-writable" {
             // The volume is writable again, so discard the earlier write errors, and keep only the
-            // reports of damaged files. A script that logs this line also checks the files again.
+            // reports of damaged files. A pod that logs this line also checks the files again.
             found.retain(|(cause, _)| *cause >= StartFailureCause::Metadata);
         } else {
             // A message of ours can quote an error of the operating system, which is then the cause.

@@ -2,10 +2,9 @@
 
 use super::reason_code::{CodedLine, first_sentence};
 
-pub(super) const SCRIPT: &str = "sh /scripts/start-without.sh";
 pub(super) const CONSENT: &str = "--accept-data-loss";
 
-/// The peers that a start script waits for, and the reason that it logged.
+/// The peers that a start waits for, and the reason that it logged.
 #[derive(Debug, Eq, PartialEq)]
 pub(super) struct PeerWait {
     pub pods: Vec<String>,
@@ -33,7 +32,7 @@ mod tests {
 
     /// What the chart's functions log.
     fn read(commands: &str) -> Option<PeerWait> {
-        let script = include_str!("../../../../../charts/redis-sentinel/scripts/absence.sh")
+        let script = include_str!("../../../../../charts/rocketmq/scripts/absence.sh")
             .replace("/tmp/", "$directory/");
         let setup = r#"directory="$(mktemp -d)"; trap 'rm -r "$directory"' EXIT"#;
         let output = Command::new("sh")

@@ -619,6 +619,14 @@ fn damaged_data_leads_to_a_rebuild_or_to_the_repair_of_the_only_copy() {
     let single = || healthy("redis", json!({}), &[("server", "server", 1)]);
     assert!(damaged(sentinel(), "/data/a.aof").contains("rebuild r r-redis-sentinel-server-0"));
     assert!(damaged(single(), "/data/a.aof").contains("--fix /data/a.aof"));
+    let mut current = single();
+    current.pods[0].spec.as_mut().unwrap().containers = typed(
+        json!([{"name": "server", "command": ["/scripts/midships-pod", "run", "standalone"]}]),
+    );
+    assert!(
+        damaged(current, "/data/a.aof")
+            .ends_with(" -c server -- /scripts/midships-pod truncate-aof /data/a.aof")
+    );
     assert!(damaged(single(), "/data/';reboot;'").contains(" logs "));
 }
 

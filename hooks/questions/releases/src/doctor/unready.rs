@@ -5,9 +5,9 @@ use std::time::Duration;
 use futures::future::join_all;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use midships_client_kubernetes::Client;
-use midships_client_kubernetes::fields::data_mount;
+use midships_client_kubernetes::fields::{data_mount, main_container};
 use midships_client_kubernetes::logs::ContainerLog;
+use midships_client_kubernetes::{Client, pod_program};
 
 use super::reason_code::CodedLine;
 use super::start_failure::{self, StartFailureCause};
@@ -30,7 +30,7 @@ pub(super) struct UnreadyReasons {
     pub is_held: bool,
     /// Why the pod cannot use its volume, and the log line that shows the cause.
     pub failure: Option<(StartFailureCause, String)>,
-    /// The peers that the pod's start script waits for.
+    /// The peers that the pod's start waits for.
     pub absence: Option<PeerWait>,
 }
 
@@ -64,7 +64,7 @@ async fn obstacles(
     )
 }
 
-/// Runs the readiness probe of a running container, or reads its log, to learn why it is not ready.
+/// Asks a running container why it is not ready, or reads its log.
 /// An Event is not enough: it may be minutes old, and lacks the response of an HTTP probe.
 async fn present_reason(client: &Client, pod: &Pod) -> Option<String> {
     let mut statuses = pod.status.as_ref()?.container_statuses.iter().flatten();
@@ -87,18 +87,31 @@ async fn present_reason(client: &Client, pod: &Pod) -> Option<String> {
     if let Some(coded) = CodedLine::parse(&last).filter(|coded| coded.code == "default-changed") {
         return Some(coded.text.to_owned());
     }
-    let probe = containers
-        .iter()
-        .find(|it| it.name == *name)?
-        .readiness_probe
-        .as_ref()?;
-    let command = probe.exec.as_ref()?.command.as_ref()?;
     let output = client
-        .exec(&pod.name_any(), name, command, PROBE_TIMEOUT)
+        .exec(&pod.name_any(), name, &question(pod, name)?, PROBE_TIMEOUT)
         .await
         .ok()?;
     let reason = format!("{} {}", output.stderr.trim(), output.stdout.trim());
     (output.failure.is_some() && !reason.trim().is_empty()).then_some(reason)
+}
+
+/// The command that fails with the reason while a container is not ready.
+fn question(pod: &Pod, container: &str) -> Option<Vec<String>> {
+    let spec = pod.spec.as_ref()?;
+    let probe = spec
+        .containers
+        .iter()
+        .find(|it| it.name == container)?
+        .readiness_probe
+        .as_ref()?;
+    // HAProxy runs under the pod program too, but answers its probes itself.
+    if pod_program::runs_in(pod)
+        && main_container(spec)?.name == container
+        && container != "haproxy"
+    {
+        return Some(vec![pod_program::PATH.to_owned(), "why-unready".to_owned()]);
+    }
+    probe.exec.as_ref()?.command.clone()
 }
 
 pub(super) async fn read(client: &Client, pod: &Pod) -> UnreadyReasons {
@@ -133,5 +146,38 @@ pub(super) async fn read(client: &Client, pod: &Pod) -> UnreadyReasons {
                 .as_ref()
                 .is_some_and(|probe| probe.contains(LOST_VOLUME)),
         probe: probe.map(|probe| probe.trim().chars().take(400).collect()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_pod_program_is_asked_in_place_of_an_exec_probe() {
+        let (http, exec) = (
+            json!({"httpGet": {"port": "status"}}),
+            json!({"exec": {"command": ["sh", "probe.sh"]}}),
+        );
+        for (name, command, probe, expected) in [
+            (
+                "server",
+                pod_program::PATH,
+                &http,
+                Some("/scripts/midships-pod why-unready"),
+            ),
+            ("server", "sh", &exec, Some("sh probe.sh")),
+            ("haproxy", pod_program::PATH, &http, None),
+        ] {
+            let containers = json!([{"name": name, "command": [command], "readinessProbe": probe}, {"name": "metrics", "readinessProbe": http}]);
+            let pod = serde_json::from_value(json!({"spec": {"containers": containers}})).unwrap();
+            assert_eq!(
+                question(&pod, name).map(|words| words.join(" ")).as_deref(),
+                expected
+            );
+            assert_eq!(question(&pod, "metrics"), None);
+        }
     }
 }

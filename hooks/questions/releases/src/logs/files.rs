@@ -10,6 +10,7 @@ use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Status;
 use kube::api::AttachParams;
 use midships_client_kubernetes::fields::main_container;
+use midships_client_kubernetes::pod_program::inspection;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -78,7 +79,8 @@ impl<'a> Directory<'a> {
     /// # Errors
     /// When the container is not running, or the caller may not run commands in it.
     pub async fn list(&self, api: &dyn Api) -> Result<Vec<LogFile>> {
-        let output = self.run(api, &["sh", "-c", LIST, "sh", self.path]).await?;
+        let command = inspection(self.pod, &["logs"], &["sh", "-c", LIST, "sh", self.path]);
+        let output = self.run(api, &command).await?;
         let output = output.try_concat().await?;
         let output = String::from_utf8_lossy(&output);
         let files = output.lines().filter_map(|line| {
@@ -126,13 +128,18 @@ impl<'a> Directory<'a> {
         }
         let is_compressed = name.strip_suffix(".gz").is_some();
         let file = format!("{}/{name}", self.path);
-        let output = match lines.filter(|_| !is_compressed) {
+        let command = match lines.filter(|_| !is_compressed) {
             Some(lines) => {
                 let lines = lines.to_string();
-                self.run(api, &["tail", "-n", &lines, &file]).await?
+                inspection(
+                    self.pod,
+                    &["file", &file, &lines],
+                    &["tail", "-n", &lines, &file],
+                )
             }
-            None => self.run(api, &["cat", &file]).await?,
+            None => inspection(self.pod, &["file", &file], &["cat", &file]),
         };
+        let output = self.run(api, &command).await?;
         let mut decoder = LogDecoder {
             redactor,
             gzip: is_compressed.then(|| MultiGzDecoder::new(Vec::new())),
@@ -155,7 +162,7 @@ impl<'a> Directory<'a> {
     async fn run(
         &self,
         api: &dyn Api,
-        command: &[&str],
+        command: &[String],
     ) -> Result<BoxStream<'static, Result<Vec<u8>>>> {
         let (pod, container) = (self.pod_name(), self.container);
         let object = format!("log files of pod {pod}");
@@ -170,7 +177,7 @@ impl<'a> Directory<'a> {
         })?;
         let parameters = AttachParams::default().container(container);
         let request = kube::core::Request::new(path("/api/v1", Some(namespace), "pods"))
-            .exec(pod, command.iter().copied(), &parameters)
+            .exec(pod, command, &parameters)
             .map_err(|error| UserFacingError::unusable(format!("{object}: {error}")))?;
         let connection = client
             .open_socket(&object, request)
