@@ -9,6 +9,8 @@ mod guards;
 #[cfg(test)]
 mod imports;
 #[cfg(test)]
+mod joining;
+#[cfg(test)]
 mod platform;
 #[cfg(test)]
 mod recovery;

@@ -13,11 +13,10 @@ use midships_engine::step::RequestFailure;
 use midships_engine::world::CommandFault;
 use midships_model::fields::ByteQuantity;
 
+use super::joining::{JoiningServers, NEVER};
 use super::*;
-use crate::steps::leaving::PRIORITY;
 use crate::vocabulary::{Answer, Command, Query};
 
-const NEVER: Moment = Moment::MAX / 2;
 const STARTING: Moment = 2 * SECOND;
 /// Pod templates are numbered. Pods with this template number, or a higher one, stay Pending.
 pub(super) const UNSCHEDULABLE: u32 = 100;
@@ -126,9 +125,8 @@ pub(super) struct SimulatedKubernetes {
     /// If set, a random number generator that picks how long each stage of a pod's start takes, as
     /// on a busy machine.
     pub(super) delays: Option<fastrand::Rng>,
-    /// When the start script of each joining server of a Sentinel release resets its temporary
-    /// settings.
-    joining: BTreeMap<String, Moment>,
+    /// The servers of a Sentinel release that have yet to find their master.
+    joining: JoiningServers,
     /// The number from which the most recently created node ID was derived.
     number: usize,
 }
@@ -170,7 +168,7 @@ impl SimulatedKubernetes {
             with_user: BTreeSet::new(),
             with_library: BTreeSet::new(),
             delays: None,
-            joining: BTreeMap::new(),
+            joining: JoiningServers::default(),
             number: 100,
         }
     }
@@ -269,9 +267,7 @@ impl SimulatedKubernetes {
             (one.up_from, one.template, one.pods) = (up_from, template, one.pods + 1);
             (one.linked_from, one.settings) = (up_from + SECOND + sync, settings.unwrap());
             if self.applied.mode == Topology::Sentinel {
-                one.settings.insert(PRIORITY.to_owned(), "0".to_owned());
-                self.joining
-                    .insert(pod.to_owned(), one.linked_from + SECOND + join);
+                self.joining.isolate(one, SECOND + sync, SECOND + join);
             }
             self.with_user.remove(&one.server.address);
         });
@@ -366,37 +362,6 @@ impl SimulatedKubernetes {
             return;
         };
         (heir.slots, heir.epoch) = (heir.known[&former].slots.clone(), epoch);
-    }
-
-    /// Simulates the Sentinels and the start scripts outside a cluster: the server with the newest
-    /// data becomes the master.
-    fn elect(&mut self) {
-        let (now, servers) = (self.cluster.now, &mut self.cluster.servers);
-        let rank = |one: &&SimulatedServer| {
-            (
-                !one.slots.is_empty(),
-                one.keys.values().flat_map(Keys::values).sum::<u64>(),
-            )
-        };
-        let Some(leader) = servers
-            .values()
-            .rev()
-            .max_by_key(rank)
-            .filter(|one| one.up_from <= now)
-            .map(|one| one.id.clone())
-        else {
-            return;
-        };
-        for one in servers.values_mut() {
-            one.known.clear();
-            if one.id == leader {
-                (one.role, one.slots) = (Role::Master, Slots::all());
-            } else {
-                one.role = Role::Replica {
-                    of: Some(leader.clone()),
-                };
-            }
-        }
     }
 
     /// Removes the slots that a running master owns from the servers' records of nodes that are
@@ -669,17 +634,14 @@ impl Simulation for SimulatedKubernetes {
         while self.cluster.now + SECOND <= to {
             self.cluster.now += SECOND - TICK;
             self.cluster.advance(self.cluster.now + TICK);
-            if self.applied.mode == Topology::Cluster {
-                self.drop_stale_claims();
-            } else {
-                self.elect();
-            }
-            let now = self.cluster.now;
-            for (pod, _) in self.joining.extract_if(.., |_, joined| *joined <= now) {
-                self.cluster.change(&pod, |one| {
-                    one.settings
-                        .insert(PRIORITY.to_owned(), USUAL_PRIORITY.to_string());
-                });
+            match self.applied.mode {
+                Topology::Cluster => self.drop_stale_claims(),
+                Topology::Sentinel => self.joining.advance(&mut self.cluster, &self.unbound),
+                Topology::Standalone => {
+                    for one in self.cluster.servers.values_mut() {
+                        one.slots = Slots::all();
+                    }
+                }
             }
             self.served.extend(
                 self.pods()
