@@ -139,7 +139,7 @@ impl ProtectedClients {
         ) {
             return Some("is a replication link, which is never closed");
         }
-        // Kubernetes probes connect through the Unix socket, so they have no IP.
+        // A server's own pod connects through the Unix socket, so it has no IP.
         let is_own = ip(client).is_none_or(|ip| self.pods.contains(&ip))
             || client
                 .name

@@ -1,7 +1,7 @@
 //! The gate: an ACL configuration that keeps clients out of a new release until its restore has finished.
 //!
-//! The chart's `gate.sh` starts a server with no key permissions for clients, and with one extra ACL user. A restore writes as that
-//! user. Once the user is deleted, the pod's probe grants clients their permissions.
+//! The pod program starts a server with no key permissions for clients, and with one extra ACL user. A restore writes as that
+//! user. Once the user is deleted, the pod program grants clients their permissions.
 
 use std::time::{Duration, Instant};
 
@@ -61,7 +61,7 @@ pub fn open(control: &TaskHandle, servers: &ServerEndpoints) -> Result<()> {
                 .is_err_and(|error| error.starts_with("NOPERM")))
         };
         if !threads::poll(control, deadline, &mut has_access)? {
-            return Err(connection.problem("the pod's probe has not admitted clients"));
+            return Err(connection.problem("the pod has not admitted clients"));
         }
     }
     Ok(())

@@ -9,7 +9,7 @@ use crate::tasks::job::ReleaseHandle;
 use crate::tasks::subject::BackupOrRestoreServers;
 
 const CONFIGURATION: &str = "configuration";
-// The ConfigMap keys that gate.sh reads. The chart writes `await-restore` to block clients, and the
+// The ConfigMap keys that the pod program reads. The chart writes `await-restore` to block clients, and the
 // hook writes `admit-clients` to let them in.
 const AWAIT: &str = "await-restore";
 const ADMIT: &str = "admit-clients";

@@ -86,7 +86,7 @@ fn take_over(
     if let Some(why) = site.unknown(seen, |_| false) {
         return absent(&why);
     }
-    // Do not promote while a pod restart is due. The pod's probe persists the promotion, so a pod
+    // Do not promote while a pod restart is due. The pod program persists the promotion, so a pod
     // that restarts before its next probe would come back as a standby.
     let view = ObservationReader::new(seen);
     if job.desired.servers().any(|server| {
@@ -216,7 +216,7 @@ fn obstacle(
         .iter()
         .any(|shard| !desired.shards.contains(shard));
     let (why, remedy) = if !site.has_response(seen) {
-        // No server responded, but becoming a standby is still safe: the pod's start script keeps a
+        // No server responded, but becoming a standby is still safe: the pod program keeps a
         // new standby from overwriting its data.
         if site.is_standby() || site.replication.force_promotion {
             return None;

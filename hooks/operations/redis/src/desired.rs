@@ -268,7 +268,7 @@ impl DesiredRelease {
     }
 
     /// Scales `maxmemory` down for pods whose actual memory limit, `real`, is lower than the
-    /// `declared` one. It rounds as the pods' start script does.
+    /// `declared` one. It rounds as the pod program does.
     pub fn reduce_memory(&mut self, real: u64, declared: u64) {
         if let Some(setting) = self.settings.get_mut("maxmemory")
             && let Ok(megabytes) = setting.trim_end_matches("mb").parse::<u64>()

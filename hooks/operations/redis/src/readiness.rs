@@ -33,7 +33,7 @@ pub(crate) const PLANNER: Planner = Planner {
 };
 
 /// The settings that affect readiness, as a server with this `INFO replication` should have them.
-/// The start script deliberately uses other values until a server has joined replication, so a
+/// The pod program deliberately uses other values until a server has joined replication, so a
 /// replica's settings are corrected only after its first sync.
 #[must_use]
 pub fn settings(desired: &DesiredRelease, replication: &InfoFields) -> BTreeMap<String, String> {
@@ -68,7 +68,7 @@ fn has_unready_server(desired: &DesiredRelease, view: ObservationReader<'_>) -> 
     })
 }
 
-/// Whether a server's pod is terminating. Its preStop hook may be blocking writes for a switchover.
+/// Whether a server's pod is terminating. The pod may be blocking writes for a switchover.
 fn is_terminating(desired: &DesiredRelease, server: &Server, view: ObservationReader<'_>) -> bool {
     let pods = view.pods(&desired.full_name).unwrap_or_default();
     (pods.iter()).any(|pod| pod.name == server.pod && pod.terminating)

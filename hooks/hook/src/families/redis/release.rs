@@ -41,7 +41,7 @@ use crate::kubernetes::connection::block_on;
 use crate::output::failure::Failure;
 use crate::tasks::subject::BackupOrRestoreServers;
 
-/// The Redis setting through which the hook passes `election.sh` the ordinals of the servers
+/// The Redis setting through which the hook passes the pods' election the ordinals of the servers
 /// without data, as a bit mask. The setting has no other effect outside a Redis Cluster.
 const BLANK_ORDINALS: &str = "cluster-announce-port";
 

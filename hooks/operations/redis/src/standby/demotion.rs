@@ -36,7 +36,7 @@ pub(super) fn assess(
     // cannot fail over to them.
     changing.sort_by_key(|(_, one)| one.is_master());
     // Do not wait for an unresponsive server whose pod is about to be replaced. The new pod gets
-    // its role from the start script.
+    // its role from the pod program.
     let unknown = site.unknown(seen, |server| {
         site.is_outdated(server, view)
             && (site.servers.len() == 1 || view.is_unready(&site.cluster, server))

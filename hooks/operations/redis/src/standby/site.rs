@@ -216,7 +216,7 @@ impl ReplicationSite {
             .collect()
     }
 
-    /// Makes a server replicate from the other site, with the settings that `standby.sh` starts it with.
+    /// Makes a server replicate from the other site, with the settings that the pod program starts it with.
     pub(super) fn demote(&self, server: &Server) -> Command {
         let master = (
             self.replication.primary_host.clone(),

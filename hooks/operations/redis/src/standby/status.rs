@@ -8,10 +8,10 @@ use crate::query::Observation;
 use crate::vocabulary::{Answer, Query};
 
 /// An address where nothing listens. A standby server announces it as its own, so that the
-/// primary's Sentinels cannot reach the server and undo its promotion. The start scripts also use
+/// primary's Sentinels cannot reach the server and undo its promotion. The pods also use
 /// it as the master address of a server that must not sync yet.
 pub(super) const NOWHERE: (&str, u16) = ("127.0.0.1", 1);
-/// The `min-replicas-to-write` value that blocks writes during a switchover. The start script uses
+/// The `min-replicas-to-write` value that blocks writes during a switchover. The pod program uses
 /// a different value for a server that is still joining, so the two cases can be told apart.
 pub(super) const FENCE: &str = "999999";
 

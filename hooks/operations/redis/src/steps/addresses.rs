@@ -37,7 +37,7 @@ const ADDRESSES: &str = "ip";
 /// The setting that holds the pod IP.
 pub(crate) const OF_POD: &str = "replica-announce-ip";
 /// The Redis setting whose value ends with the Kubernetes node's IP, after the separator
-/// `BEFORE_NODE`. The start script stores the IP in `pidfile` because that setting has no effect on
+/// `BEFORE_NODE`. The pod program stores the IP in `pidfile` because that setting has no effect on
 /// the server.
 pub(crate) const OF_NODE: &str = "pidfile";
 const BEFORE_NODE: &str = "/on-";
@@ -182,7 +182,7 @@ impl AnnounceAddressStep<'_> {
             return Ok(Verdict::Fail(Problem {
                 object: format!("pod {}", server.pod),
                 why: "the server does not report the pod or node IP that it should announce".to_owned(),
-                remedy: "delete the pod so that it restarts with the current start script, then run the upgrade again".to_owned(),
+                remedy: "delete the pod so that it restarts with the current pod program, then run the upgrade again".to_owned(),
             }));
         };
         if settings

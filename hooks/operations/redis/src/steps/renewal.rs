@@ -1,6 +1,6 @@
 //! Restarts a Sentinel, or a server outside a cluster, while all others are ready.
 //!
-//! These steps do not switch over. Before a master's pod stops, its own script has a Sentinel
+//! These steps do not switch over. Before a master's pod stops, its own program has a Sentinel
 //! promote another server, whatever caused the eviction.
 
 use midships_engine::step::{Limits, Verdict};

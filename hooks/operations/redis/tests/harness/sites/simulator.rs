@@ -193,7 +193,7 @@ impl Site {
             .collect()
     }
 
-    /// A container restarts, and its start script carries out the stored order.
+    /// A container restarts, and the pod program carries out the stored order.
     pub(crate) fn restart(&mut self, index: usize) {
         if let Some(order) = self.servers[index].order.take() {
             if order == RoleChangeCommand::Demote
