@@ -50,6 +50,7 @@ def first_install(trial: Trial) -> None:
         for name in ("midships", "midships-hook", "midships-console"):
             output(["bash", "-c", f". completions/{name}.bash && complete -p {name}"], cwd=user.home)
             trial.figure(f"{name} bytes", (user.home / "bin" / name).stat().st_size)
+        trial.figure("midships-pod bytes", (user.home / "bin/midships-pod").stat().st_size)
         trial.check((user.home / "docs/quickstart.md").exists(), "the archive has no manual")
         trial.check("docker.io/library/redis:7.2." in (user.home / "images/servers.txt").read_text(), "the archive lists no Redis image")
         check_page(trial, user.home)

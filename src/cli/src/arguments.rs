@@ -119,7 +119,7 @@ pub(crate) struct InstallOptions {
     /// Shell command that imports the image archive on its standard input into the node $NODE [default: detected for local clusters]
     #[arg(long, value_name = "COMMAND", conflicts_with = "registry", help_heading = IMAGE)]
     pub load_command: Option<String>,
-    /// Linux midships-hook binary or image archive; repeat for each architecture [default: the one installed with midships]
+    /// Linux midships-hook binary, with midships-pod beside it, or image archive; repeat for each architecture [default: the one installed with midships]
     #[arg(long, value_name = "FILE", help_heading = IMAGE)]
     pub hook_image: Vec<PathBuf>,
 }
@@ -709,7 +709,7 @@ pub(crate) struct PublishOptions {
     /// Also push the hook and console images that were installed with midships, and use them in the charts
     #[arg(long)]
     pub with_images: bool,
-    /// Push this static midships-hook binary or image archive as the image PATH/hook and use it in the charts; repeat for each architecture
+    /// Push this static midships-hook binary, with the midships-pod beside it, or this image archive as the image PATH/hook and use it in the charts; repeat for each architecture
     #[arg(long, value_name = "BINARY")]
     pub hook_image: Vec<PathBuf>,
     /// Push this static midships-console binary or image archive as the image PATH/console and use it in the console chart; repeat for each architecture
@@ -762,7 +762,7 @@ pub(crate) enum Program {
 #[command(after_help = "Examples:
   midships image --binary midships-hook --out hook.tar")]
 pub(crate) struct ImageOptions {
-    /// Statically linked binary to put in the image
+    /// Statically linked binary to put in the image; the hook image also gets the midships-pod beside it
     #[arg(long, value_name = "FILE")]
     pub binary: PathBuf,
     /// Image to build

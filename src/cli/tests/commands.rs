@@ -418,13 +418,14 @@ fn package_gives_the_same_bytes_twice() {
     ");
 }
 
-/// Places a static program: the beginning of the binary under test, which is static as the workspace's settings make it, and of which
+/// Places a static program, with a pod program beside it: the beginning of the binary under test, which is static as the workspace's settings make it, and of which
 /// all would be more than an image may have.
 fn place_program(stage: &Stage, name: &str) {
     let mut program = fs::read(env!("CARGO_BIN_EXE_midships")).unwrap();
     program.truncate(1 << 20);
     // Without program headers it counts as static, however the test was built.
     program[56..58].fill(0);
+    fs::write(stage.path().join("midships-pod"), &program[..64]).unwrap();
     fs::write(stage.path().join(name), program).unwrap();
 }
 
@@ -446,6 +447,25 @@ fn image_wants_a_static_program() {
     notes: error: binary: not an ELF file; pass the path of a Linux midships-hook or midships-console executable
     ");
     assert!(!stage.path().join("image.tar").exists());
+}
+
+#[test]
+fn the_hook_image_takes_the_pod_program_from_beside_the_hook_or_from_its_archive() {
+    let stage = Stage::new();
+    place_program(&stage, "hook");
+    fs::create_dir(stage.path().join("bin")).unwrap();
+    std::os::unix::fs::symlink("../hook", stage.path().join("bin/hook")).unwrap();
+    stage.run("image --binary hook --out first.tar");
+    stage.run("image --binary bin/hook --out linked.tar");
+    fs::remove_file(stage.path().join("midships-pod")).unwrap();
+    stage.run("image --binary first.tar --out repacked.tar");
+    let read = |name: &str| fs::read(stage.path().join(name)).unwrap();
+    assert_eq!(read("first.tar"), read("linked.tar"));
+    assert_eq!(read("first.tar"), read("repacked.tar"));
+    assert_snapshot!(stage.run("image --binary hook --out image.tar"), @r"
+    exit 1
+    notes: error: the hook image also needs midships-pod, which is not in the directory of `hook`; copy it there from the Linux release archive or from the same build, or install the package midships-hook again, which has both
+    ");
 }
 
 #[test]

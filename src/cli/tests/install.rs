@@ -55,9 +55,11 @@ impl Laptop {
             let mut header = [0; 64];
             header[..6].copy_from_slice(b"\x7fELF\x02\x01");
             (header[16], header[18]) = (3, machine);
-            laptop.write(name, header);
+            fs::create_dir(home.join(name)).unwrap();
+            laptop.write(&format!("{name}/midships-hook"), header);
+            laptop.write(&format!("{name}/midships-pod"), header);
             laptop.run(
-                &format!("image --binary {name} --out images/hook-{name}.tar"),
+                &format!("image --binary {name}/midships-hook --out images/hook-{name}.tar"),
                 0,
             );
         }
@@ -185,7 +187,7 @@ fn refuses_bad_input(laptop: &Laptop) {
     laptop.refuses("install cache redis -f absent.yaml", "absent.yaml");
     laptop.refuses("install cache redis --registry example.org", "oci://");
     laptop.refuses(
-        "install cache redis --hook-image amd64",
+        "install cache redis --hook-image amd64/midships-hook",
         "no hook image for the arm64 nodes",
     );
     laptop.refuses(

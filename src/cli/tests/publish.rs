@@ -222,14 +222,17 @@ fn an_index_lists_what_was_packed() {
     assert_eq!(code, 0, "{said}");
 }
 
-/// A home directory with a signing key and a minimal static binary for each architecture.
+/// A home directory with a signing key and minimal static binaries for each architecture.
 fn home_with_binaries() -> TempDir {
     let home = TempDir::new().unwrap();
     for (name, machine) in [("amd64", 62), ("arm64", 183)] {
         let mut header = [0; 64];
         header[..6].copy_from_slice(b"\x7fELF\x02\x01");
         (header[16], header[18]) = (3, machine);
-        fs::write(home.path().join(name), header).unwrap();
+        fs::create_dir(home.path().join(name)).unwrap();
+        for program in ["hook", "midships-pod"] {
+            fs::write(home.path().join(name).join(program), header).unwrap();
+        }
     }
     let key = include_bytes!("../../publish/tests/keys/cosign.key");
     fs::write(home.path().join("key"), key).unwrap();
@@ -253,14 +256,23 @@ fn a_multi_architecture_image_is_signed_in_a_project_that_requires_signatures() 
         blocks: Some(|signed| !signed),
         ..Rules::default()
     });
-    let said = publish_redis(&front, &home, "--hook-image arm64 --hook-image arm64", 1);
+    let said = publish_redis(
+        &front,
+        &home,
+        "--hook-image arm64/hook --hook-image arm64/hook",
+        1,
+    );
     assert!(said.contains("more than one binary is for arm64"), "{said}");
     assert!(front.requests().is_empty());
 
     // The key is forgotten at first.
-    publish_redis(&front, &home, "--hook-image arm64 --hook-image amd64", 0);
-    let signed =
-        "--hook-image amd64 --hook-image arm64 --sign-key key --sign-password-file password";
+    publish_redis(
+        &front,
+        &home,
+        "--hook-image arm64/hook --hook-image amd64/hook",
+        0,
+    );
+    let signed = "--hook-image amd64/hook --hook-image arm64/hook --sign-key key --sign-password-file password";
     let said = publish_redis(&front, &home, signed, 0);
     assert_eq!(said.matches("unchanged ").count(), 4, "{said}");
 

@@ -1,4 +1,4 @@
-//! Container images of the hook and the console: a static binary in an otherwise minimal scratch
+//! Container images of the hook and the console: static binaries in an otherwise minimal scratch
 //! image.
 
 use std::collections::BTreeMap;
@@ -36,6 +36,18 @@ pub enum Error {
          target-feature=+crt-static`"
     ))]
     Dynamic,
+    /// The two binaries of the hook image are for different CPUs.
+    #[snafu(display(
+        "binary: {POD_PROGRAM} is for {}, but midships-hook for {}; keep the binaries of each architecture in a directory of their own",
+        pod.name(),
+        hook.name()
+    ))]
+    MixedArchitectures {
+        /// The architecture of `midships-hook`.
+        hook: Architecture,
+        /// The architecture of `midships-pod`.
+        pod: Architecture,
+    },
     /// The unpacked image reaches the size limit.
     #[snafu(display(
         "image: {bytes} bytes unpacked, but the limit is {allowed}; use a release build, or pass --allow-large-images"
@@ -57,6 +69,23 @@ pub enum Error {
 /// The UID and GID of the container. They are numeric so that the kubelet can check `runAsNonRoot`,
 /// and 65532 is the convention of distroless images.
 const USER: &str = "65532:65532";
+
+/// The name of the hook image's second binary, which an init container copies into each Redis pod.
+pub const POD_PROGRAM: &str = "midships-pod";
+
+/// The binaries of one image.
+#[derive(Clone, Copy, Debug)]
+pub enum Binaries<'a> {
+    /// Those of the hook image.
+    Hook {
+        /// `midships-hook`.
+        hook: &'a [u8],
+        /// [`POD_PROGRAM`].
+        pod: &'a [u8],
+    },
+    /// `midships-console`.
+    Console(&'a [u8]),
+}
 
 /// A midships program that is published as a container image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,6 +133,15 @@ impl PublishedProgram {
     }
 }
 
+impl Binaries<'_> {
+    fn program(self) -> PublishedProgram {
+        match self {
+            Self::Hook { .. } => PublishedProgram::Hook,
+            Self::Console(_) => PublishedProgram::Console,
+        }
+    }
+}
+
 /// A supported CPU architecture. As in OCI, the names are Go's `GOARCH` values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Architecture {
@@ -129,7 +167,7 @@ impl Architecture {
     /// # Errors
     /// When the bytes are not a 64-bit little-endian ELF executable, the architecture is
     /// unsupported, or the binary is linked dynamically.
-    pub(crate) fn of_static_program(binary: &[u8]) -> Result<Self, Error> {
+    pub fn of_static_program(binary: &[u8]) -> Result<Self, Error> {
         fn number<const WIDTH: usize>(bytes: &[u8], at: usize) -> Option<[u8; WIDTH]> {
             bytes.get(at..)?.first_chunk().copied()
         }
@@ -190,52 +228,54 @@ pub struct Image {
 }
 
 impl Image {
-    /// Builds a single-layer image from a static binary. `version` becomes the tag.
+    /// Builds a single-layer image from static binaries. `version` becomes the tag.
     ///
     /// # Errors
-    /// When the binary is not static, its architecture is unsupported, or the image reaches
+    /// When a binary is not static, the architectures are unsupported or differ, or the image reaches
     /// [`PublishedProgram::largest`].
-    pub fn new(
-        program: PublishedProgram,
-        binary: &[u8],
-        version: &str,
-        created: Timestamp,
-    ) -> Result<Self, Error> {
-        Self::with_size_limit(program, binary, version, created, Some(program.largest()))
+    pub fn new(binaries: Binaries<'_>, version: &str, created: Timestamp) -> Result<Self, Error> {
+        let limit = binaries.program().largest();
+        Self::with_size_limit(binaries, version, created, Some(limit))
     }
 
     /// Like [`Self::new`], with a custom limit on the unpacked size in bytes. `None` allows any size.
     ///
     /// # Errors
-    /// When the binary is not static, its architecture is unsupported, or the image reaches `limit`.
+    /// When a binary is not static, the architectures are unsupported or differ, or the image reaches `limit`.
     pub fn with_size_limit(
-        program: PublishedProgram,
-        binary: &[u8],
+        binaries: Binaries<'_>,
         version: &str,
         created: Timestamp,
         limit: Option<usize>,
     ) -> Result<Self, Error> {
+        let program = binaries.program();
+        let (Binaries::Hook { hook: binary, .. } | Binaries::Console(binary)) = binaries;
         let architecture = Architecture::of_static_program(binary)?;
         let entrypoint = format!("/{}", program.name());
-        let layer = archive::tar(
-            &[
-                Entry {
-                    path: "etc",
-                    content: EntryContent::Directory,
-                },
-                // The C library reads this file to resolve hostnames.
-                Entry {
-                    path: "etc/nsswitch.conf",
-                    content: EntryContent::File(b"hosts: files dns\n"),
-                },
-                Entry {
-                    path: program.name(),
-                    content: EntryContent::Executable(binary),
-                },
-            ],
-            created,
-        )
-        .context(ArchiveSnafu)?;
+        let mut entries = vec![
+            Entry {
+                path: "etc",
+                content: EntryContent::Directory,
+            },
+            // The C library reads this file to resolve hostnames.
+            Entry {
+                path: "etc/nsswitch.conf",
+                content: EntryContent::File(b"hosts: files dns\n"),
+            },
+            Entry {
+                path: program.name(),
+                content: EntryContent::Executable(binary),
+            },
+        ];
+        if let Binaries::Hook { pod: bytes, .. } = binaries {
+            let (hook, pod) = (architecture, Architecture::of_static_program(bytes)?);
+            ensure!(hook == pod, MixedArchitecturesSnafu { hook, pod });
+            entries.push(Entry {
+                path: POD_PROGRAM,
+                content: EntryContent::Executable(bytes),
+            });
+        }
+        let layer = archive::tar(&entries, created).context(ArchiveSnafu)?;
         let unpacked_bytes = layer.len();
         if let Some(allowed) = limit {
             let bytes = unpacked_bytes;
@@ -394,16 +434,50 @@ mod tests {
         bytes
     }
 
+    fn hook_image(hook: &[u8], pod: &[u8], version: &str) -> Result<Image, Error> {
+        Image::new(Binaries::Hook { hook, pod }, version, Timestamp::DEFAULT)
+    }
+
+    #[test]
+    fn the_hook_image_has_both_programs_of_one_architecture() {
+        let (hook, pod) = (program(62, &[1]), program(62, &[1, 1]));
+        let image = hook_image(&hook, &pod, "0.1.0").unwrap();
+        let layer = flate2::read::GzDecoder::new(image.artifact().layers()[0].bytes());
+        let mut programs = BTreeMap::new();
+        for entry in tar::Archive::new(layer).entries().unwrap() {
+            let mut entry = entry.unwrap();
+            let mut bytes = Vec::new();
+            entry.read_to_end(&mut bytes).unwrap();
+            if entry.header().entry_type().is_file() && entry.header().mode().unwrap() & 0o001 == 1
+            {
+                programs.insert(entry.path().unwrap().display().to_string(), bytes);
+            }
+        }
+        assert_eq!(
+            programs.keys().collect::<Vec<_>>(),
+            ["midships-hook", "midships-pod"]
+        );
+        assert_eq!(
+            (&programs["midships-hook"], &programs["midships-pod"]),
+            (&hook, &pod)
+        );
+        for (pod, expected) in [
+            (
+                program(183, &[1]),
+                "midships-pod is for arm64, but midships-hook for amd64",
+            ),
+            (program(62, &[3]), "linked dynamically"),
+        ] {
+            let message = hook_image(&hook, &pod, "0.1.0").unwrap_err().to_string();
+            assert!(message.contains(expected), "{message}");
+        }
+    }
+
     #[test]
     fn knows_the_processor_of_a_static_program() {
         for (machine, name) in [(62, "amd64"), (183, "arm64")] {
-            let image = Image::new(
-                PublishedProgram::Hook,
-                &program(machine, &[1, 2]),
-                "0.1.0",
-                Timestamp::DEFAULT,
-            )
-            .unwrap();
+            let binary = program(machine, &[1, 2]);
+            let image = hook_image(&binary, &binary, "0.1.0").unwrap();
             assert_eq!(image.architecture().name(), name);
             let config: Value = serde_json::from_slice(image.artifact().config().bytes()).unwrap();
             assert_eq!(config["architecture"], name);
@@ -436,10 +510,10 @@ mod tests {
             (program(62, &[1, 3]), "binary: linked dynamically"),
             (
                 large,
-                "image: 40003072 bytes unpacked, but the limit is 40000000; use a release build, or pass --allow-large-images",
+                "image: 40004096 bytes unpacked, but the limit is 40000000; use a release build, or pass --allow-large-images",
             ),
         ] {
-            let message = Image::new(PublishedProgram::Hook, &binary, "0.1.0", Timestamp::DEFAULT)
+            let message = hook_image(&binary, &program(62, &[]), "0.1.0")
                 .unwrap_err()
                 .to_string();
             assert!(message.starts_with(expected), "{message}");
@@ -448,13 +522,7 @@ mod tests {
 
     #[test]
     fn the_archive_names_every_blob_by_its_digest() {
-        let image = Image::new(
-            PublishedProgram::Hook,
-            &program(62, &[1]),
-            "0.1.0+1",
-            Timestamp::DEFAULT,
-        )
-        .unwrap();
+        let image = hook_image(&program(62, &[1]), &program(62, &[]), "0.1.0+1").unwrap();
         assert_eq!(image.artifact().tag(), "0.1.0_1");
         let bytes = image
             .archive("example.org/hook:0.1.0_1", Timestamp::DEFAULT)

@@ -7,7 +7,7 @@
 //! The main types, in the order of the data flow:
 //!
 //! - [`Package::new`] builds a chart archive from files in memory, and [`Image::new`] builds an
-//!   image from a static binary.
+//!   image from static binaries.
 //! - [`Artifact::from`] converts either into an OCI manifest and its blobs.
 //! - [`Registry::push`] uploads an artifact, and [`Registry::sign`] adds a cosign signature.
 //!
@@ -40,7 +40,9 @@ pub use crate::connection::{ConnectionSettings, NoResponseError, Protocol};
 pub use crate::credentials::{
     Credentials, CredentialsSource, Error as CredentialsError, without_line_end,
 };
-pub use crate::image::{Architecture, Error as ImageError, Image, PublishedProgram};
+pub use crate::image::{
+    Architecture, Binaries, Error as ImageError, Image, POD_PROGRAM, PublishedProgram,
+};
 pub use crate::index::{Error as IndexError, Index, RepositoryBaseUrl};
 pub use crate::metadata::{Dependency, Error as MetadataError, Maintainer, Metadata};
 pub use crate::multi_arch::{DuplicateArchitecture, image_artifacts};

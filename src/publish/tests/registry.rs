@@ -9,8 +9,8 @@ use std::fs;
 use std::sync::{Arc, Mutex};
 
 use midships_publish::{
-    Artifact, CaCertificates, ConnectionSettings, Credentials, CredentialsSource, Destination,
-    Image, OverwritePolicy, Package, Protocol, PublishedProgram, PushOutcome, PushProgressReporter,
+    Artifact, Binaries, CaCertificates, ConnectionSettings, Credentials, CredentialsSource,
+    Destination, Image, OverwritePolicy, Package, Protocol, PushOutcome, PushProgressReporter,
     Registry, RegistryError, TagState, Timestamp,
 };
 use server::Server;
@@ -62,8 +62,10 @@ fn image() -> Image {
     program.truncate(16 << 20);
     program[56..58].fill(0);
     Image::new(
-        PublishedProgram::Hook,
-        &program,
+        Binaries::Hook {
+            hook: &program,
+            pod: &program[..64],
+        },
         "0.1.0",
         Timestamp::DEFAULT,
     )

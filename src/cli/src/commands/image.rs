@@ -1,9 +1,9 @@
 //! `midships image`: packs the hook or console binary into a container image archive.
 
-use midships_publish::{Image, PublishedProgram};
+use midships_publish::PublishedProgram;
 use snafu::ResultExt;
 
-use super::{CommandOutcome, Error, ImageSnafu, OutputSnafu, read, write};
+use super::{CommandOutcome, Error, ImageSnafu, OutputSnafu, own_images, write};
 use crate::arguments;
 use crate::printer::Printer;
 
@@ -15,15 +15,13 @@ pub(crate) fn run(
     options: &arguments::ImageOptions,
     printer: &mut Printer<'_>,
 ) -> Result<CommandOutcome, Error> {
-    let binary = read(&options.binary)?;
     let created = options.created.timestamp;
     let program = match options.program {
         arguments::Program::Hook => PublishedProgram::Hook,
         arguments::Program::Console => PublishedProgram::Console,
     };
     let limit = (!options.allow_large_images).then_some(program.largest());
-    let image = Image::with_size_limit(program, &binary, env!("CARGO_PKG_VERSION"), created, limit)
-        .context(ImageSnafu)?;
+    let image = own_images::build_one(program, &options.binary, created, limit)?;
     let archive = image.archive(&options.name, created).context(ImageSnafu)?;
     write(&options.out, &archive)?;
     printer

@@ -220,6 +220,15 @@ pub(crate) enum Error {
         /// `hook` or `console`.
         program: &'static str,
     },
+    /// The hook image's second binary is missing.
+    #[snafu(display(
+        "the hook image also needs midships-pod, which is not in the directory of `{}`; copy it there from the Linux release archive or from the same build, or install the package midships-hook again, which has both",
+        hook.display()
+    ))]
+    NoPodProgram {
+        /// The hook's binary.
+        hook: PathBuf,
+    },
     /// The user has interrupted the command.
     #[snafu(display("Interrupted. {state}"))]
     Interrupted {

@@ -1,18 +1,22 @@
 //! Finds and builds the images of the hook and the console, for `publish` and `install`.
 
 use std::io::{self, Read};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use flate2::read::GzDecoder;
 use midships_generate::{CONSOLE_IMAGE, HOOK_IMAGE, MidshipsImage};
 use midships_publish::{
-    Artifact, Destination, Image, PublishedProgram, Timestamp, image_artifacts,
+    Architecture, Artifact, Binaries, Destination, Image, POD_PROGRAM, PublishedProgram, Timestamp,
+    image_artifacts,
 };
 use serde_json::Value;
 use snafu::{OptionExt, ResultExt};
 
-use super::{ArchitectureSnafu, Error, ImageSnafu, NoImageSnafu, PushSnafu, ReadSnafu, read};
+use super::{
+    ArchitectureSnafu, Error, ImageSnafu, NoImageSnafu, NoPodProgramSnafu, PushSnafu, ReadSnafu,
+    read,
+};
 
 /// Finds the image archives of the hook or the console that came with `midships` in the release archive. Without them, it
 /// falls back to that program's binary next to `midships`.
@@ -33,30 +37,64 @@ pub(super) fn find(program: PublishedProgram) -> Result<Vec<PathBuf>, Error> {
     found.context(NoImageSnafu { program: name })
 }
 
-/// Builds one image from each binary, or from the binary in each archive of `midships image`.
+/// Builds one image from each binary, or from the binaries in each archive of `midships image`.
 pub(super) fn build(
     program: PublishedProgram,
     paths: &[PathBuf],
     created: Timestamp,
     limit: Option<usize>,
 ) -> Result<Vec<Image>, Error> {
-    let one = |path: &PathBuf| {
-        let mut bytes = read(path)?;
-        if bytes.get(257..262) == Some(b"ustar") {
-            bytes = binary_in(&bytes, program).context(ReadSnafu { path })?;
-        }
-        Image::with_size_limit(program, &bytes, env!("CARGO_PKG_VERSION"), created, limit)
-            .context(ImageSnafu)
-    };
+    let one = |path: &PathBuf| build_one(program, path, created, limit);
     paths.iter().map(one).collect()
 }
 
-fn binary_in(archive: &[u8], program: PublishedProgram) -> io::Result<Vec<u8>> {
+/// Builds the image of one binary or archive.
+pub(super) fn build_one(
+    program: PublishedProgram,
+    path: &Path,
+    created: Timestamp,
+    limit: Option<usize>,
+) -> Result<Image, Error> {
+    let (mut binary, mut archive) = (read(path)?, None);
+    if binary.get(257..262) == Some(b"ustar") {
+        let name = format!("midships-{}", program.repository());
+        let unpacked = binary_in(&binary, &name).context(ReadSnafu { path })?;
+        archive = Some(std::mem::replace(&mut binary, unpacked));
+    }
+    // A wrong file has no pod program beside it either, which would be the less useful error.
+    Architecture::of_static_program(&binary).context(ImageSnafu)?;
+    let binaries = match program {
+        PublishedProgram::Hook => Binaries::Hook {
+            hook: &binary,
+            pod: &match archive {
+                Some(archive) => binary_in(&archive, POD_PROGRAM).context(ReadSnafu { path })?,
+                None => pod_program_beside(path)?,
+            },
+        },
+        PublishedProgram::Console => Binaries::Console(&binary),
+    };
+    Image::with_size_limit(binaries, env!("CARGO_PKG_VERSION"), created, limit).context(ImageSnafu)
+}
+
+/// Reads the pod program from the directory of the hook's binary or, if that is a link, from the directory of its target.
+fn pod_program_beside(hook: &Path) -> Result<Vec<u8>, Error> {
+    let places = [Some(hook.to_owned()), fs::canonicalize(hook).ok()];
+    let mut siblings = places
+        .into_iter()
+        .flatten()
+        .map(|it| it.with_file_name(POD_PROGRAM));
+    read(
+        &siblings
+            .find(|it| it.is_file())
+            .context(NoPodProgramSnafu { hook })?,
+    )
+}
+
+fn binary_in(archive: &[u8], name: &str) -> io::Result<Vec<u8>> {
     let manifest: Value = serde_json::from_slice(&file_in(archive, "manifest.json")?)?;
     let layer = manifest[0]["Layers"][0].as_str().unwrap_or("layer");
     let layer = file_in(archive, layer)?;
-    let name = format!("midships-{}", program.repository());
-    file_in(GzDecoder::new(layer.as_slice()), &name)
+    file_in(GzDecoder::new(layer.as_slice()), name)
 }
 
 fn file_in(archive: impl Read, name: &str) -> io::Result<Vec<u8>> {
@@ -69,7 +107,7 @@ fn file_in(archive: impl Read, name: &str) -> io::Result<Vec<u8>> {
         }
     }
     Err(io::Error::other(format!(
-        "the archive has no {name}; pass the program's binary, or its archive from `midships image`"
+        "the archive has no {name}; pass the program's binary, or its archive from `midships image` of this version"
     )))
 }
 
