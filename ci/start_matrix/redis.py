@@ -356,6 +356,11 @@ class ClusterSnapshots(Cluster):
     name, values = "cluster-snapshots", [*Cluster.values, "persistence.mode=Snapshots"]
     has_snapshots = False
 
+    def write(self, version: int) -> None:
+        """The pod saves its first keys by itself."""
+        super().write(version)
+        self.expect("every member has a snapshot", lambda: all((pod.data / "dump.rdb").exists() for pod in self.members))
+
     @classmethod
     def cases(cls) -> list[Case]:
         """Only a running replica has more than a snapshot."""

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
+use tokio::net::{TcpStream, UnixStream};
+use tokio::sync::Mutex;
 
 use crate::environment::variable;
 use crate::{Result, files, log};
@@ -36,6 +37,20 @@ pub(crate) fn require_ready() -> Result {
         Ok(reason) if reason.is_empty() => Ok(()),
         reason => Err(reason.unwrap_or_else(|_| NOT_STARTED.to_owned()).into()),
     }
+}
+
+/// Whether the server responds in any way, such as with `LOADING`, `BUSY`, `NOAUTH` or too many clients.
+pub(crate) async fn responds(patience: Duration) -> bool {
+    /// Callers of the status port must not use up the server's connections.
+    static TURN: Mutex<()> = Mutex::const_new(());
+    let ping = async {
+        let _turn = TURN.lock().await;
+        let mut server = UnixStream::connect(files::path(SOCKET)).await?;
+        // A server at its client limit has responded and closed the connection by now.
+        drop(server.write_all(b"PING\r\n").await);
+        server.read_u8().await
+    };
+    matches!(tokio::time::timeout(patience, ping).await, Ok(Ok(_)))
 }
 
 /// Puts a message into the pod's status, if the container ends.

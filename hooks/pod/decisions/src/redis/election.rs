@@ -222,8 +222,12 @@ impl Survey<'_> {
                     }
                 )
             });
+        // The list of the servers may be outdated.
+        let is_unlisted = self.sentinels.named().is_some_and(|it| it.member.is_none());
         self.sentinels.has_quorum()
             && named != Some(Role::Master)
+            && !(is_unlisted
+                && (is_reached || self.members.iter().any(|it| it.role == Role::Master)))
             && !(is_reached && named == Some(Role::Silent))
             && self.members.iter().all(|it| it.role != Role::Standby)
     }
@@ -346,7 +350,15 @@ impl Survey<'_> {
             Role::Live { offset, .. } => Some((offset, Reverse(member))),
             _ => None,
         });
-        let favorite = live.max().map(|(_, Reverse(member))| member).or(named);
+        let last_master = named.and_then(|named| {
+            Some(named)
+                .filter(|it| has_only_time(*it))
+                .or(best.filter(|_| age(named).is_intact()))
+        });
+        let favorite = live
+            .max()
+            .map(|(_, Reverse(member))| member)
+            .or(last_master);
         let latest = present()
             .max_by_key(|&member| (age(member).time, Reverse(member)))
             .unwrap_or(self.me);

@@ -53,9 +53,10 @@ impl Version {
     pub(super) fn of_image() -> Result<Self> {
         let (_, text) = run("server", &["--version"], "")?;
         let parsed = text.lines().find_map(|line| {
-            let (product, version) = line.split_once(" server v=")?;
+            let (product, version) = line.split_once("erver v=")?;
+            // Valkey 7.2 prints no product name.
             Some(Self {
-                product: product.to_owned(),
+                product: product.strip_suffix(" s").unwrap_or("Valkey").to_owned(),
                 series: series(version)?,
             })
         });

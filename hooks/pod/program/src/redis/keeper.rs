@@ -25,6 +25,8 @@ pub(super) struct Keeper {
     pub keeps: Keeps,
     pub facts: Facts,
     addresses: Addresses,
+    /// Why the server was not ready when it last responded.
+    unready: Option<String>,
     /// When the history was last written, and what showed a change of the data then.
     recorded: Option<(Instant, [Option<u64>; 5])>,
     /// When a replica last heard from its master.
@@ -50,6 +52,9 @@ impl Keeper {
                 .unwrap_or_else(Instant::now),
             facts,
             addresses: Addresses::default(),
+            unready: status::require_ready()
+                .err()
+                .map(|reason| reason.to_string()),
             recorded: None,
             ready_master: None,
             older_master: None,
@@ -68,9 +73,14 @@ impl Keeper {
         if is_silent(&outcome) {
             outcome = self.observe(local, is_forced).await;
         }
-        // A server that rejects the request, as during a long script, stays as ready as it was.
+        // A server that rejects the request, as during a long script or at its client limit, stays as ready as it was.
+        let responds = !is_silent(&outcome) || status::responds(Duration::from_secs(1)).await;
+        status::set_unready(if responds {
+            self.unready.as_deref()
+        } else {
+            Some("the server does not respond")
+        });
         if is_silent(&outcome) {
-            status::set_unready(Some("the server does not respond"));
             outcome = Ok(());
         }
         self.facts.silence = self.contact.elapsed().as_secs();
@@ -96,7 +106,17 @@ impl Keeper {
             session::setting(min_replicas),
         );
         if info.truth("loading") != Some(false) {
-            status::set_unready(Some("LOADING the server has not finished loading its data"));
+            self.unready = Some("LOADING the server has not finished loading its data".to_owned());
+            return Ok(());
+        }
+        // Between loading its data and its first timer, a replica of a cluster reports itself as a master.
+        let is_node = info.truth("cluster_enabled") == Some(true);
+        if is_node
+            && info.is_master()
+            && self.facts.history.lacks_term(info.id("master_replid"))
+            && !server.nodes().await?.myself.is_master()
+        {
+            self.unready = Some("this replica has not connected to its master yet".to_owned());
             return Ok(());
         }
         // Only a standby announces no priority, or a server that has not joined or is handing over.
@@ -111,8 +131,7 @@ impl Keeper {
             (Role::SentinelServer, _) => why_unready_with_sentinels(&info, &min_replicas),
             // A standby serves no clients. Its feeder reports whether it is up to date.
             (Role::Cluster, _)
-                if info.truth("cluster_enabled") == Some(false)
-                    || (info.is_master() && is_recent(self.ready_master)) =>
+                if !is_node || (info.is_master() && is_recent(self.ready_master)) =>
             {
                 None
             }
@@ -124,8 +143,8 @@ impl Keeper {
             _ => None,
         };
         let mut outcome = files::remove(STARTING);
-        let has_history = self.role == Role::SentinelServer
-            || (info.truth("cluster_enabled") == Some(true) && !files::exists(shards::UNCONFIRMED));
+        let has_history =
+            self.role == Role::SentinelServer || (is_node && !files::exists(shards::UNCONFIRMED));
         if has_history {
             let needed = min_replicas.parse().unwrap_or(0);
             let accepts_writes = info
@@ -152,8 +171,7 @@ impl Keeper {
             }
             outcome = outcome.and(standby::record_fence(min_replicas.parse()?));
         }
-        // After the records, so that a ready pod has them.
-        status::set_unready(unready);
+        self.unready = unready.map(str::to_owned);
         outcome
     }
 

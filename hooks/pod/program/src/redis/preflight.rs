@@ -132,6 +132,10 @@ impl Check {
 }
 
 pub(crate) async fn run() -> Result<u8> {
+    // A rollback returns to values that have been applied before.
+    if files::exists("/config/applied/revision") {
+        return Ok(0);
+    }
     let (wanted, users) = (Settings(variable("MODULES")), variable("USERS"));
     let paths = wanted
         .values("loadmodule")

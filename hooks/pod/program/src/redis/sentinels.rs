@@ -34,15 +34,19 @@ pub(super) fn host(pod: &str) -> String {
     if announces_names() {
         pod_host(pod)
     } else {
-        format!("{pod}.{}", variable("DOMAIN"))
+        service_host(pod)
     }
+}
+
+fn service_host(pod: &str) -> String {
+    format!("{pod}.{}", variable("DOMAIN"))
 }
 
 /// The ID of a pod's Sentinel. The others count every ID that they have ever seen, so it must survive a restart.
 pub(super) fn identity(pod: &str) -> String {
     hex::encode(digest::digest(
         &digest::SHA1_FOR_LEGACY_USE_ONLY,
-        format!("{pod}.{}", variable("DOMAIN")).as_bytes(),
+        service_host(pod).as_bytes(),
     ))
 }
 
@@ -58,6 +62,11 @@ pub(super) async fn connect(sentinel: &str) -> Call<Session> {
     Session::peer(&host(sentinel), Settings::sentinel_port()).await
 }
 
+async fn resolve(host: &str) -> Option<String> {
+    let lookup = tokio::time::timeout(Duration::from_secs(2), tokio::net::lookup_host((host, 0)));
+    Some(lookup.await.ok()?.ok()?.next()?.ip().to_string())
+}
+
 /// The addresses that pods announce, which outlive them.
 #[derive(Default)]
 pub(super) struct Addresses(RefCell<BTreeMap<String, String>>);
@@ -68,11 +77,7 @@ impl Addresses {
         if announces_names() || known.is_some() {
             return known.or_else(|| Some(host(pod)));
         }
-        let lookup = tokio::time::timeout(
-            Duration::from_secs(2),
-            tokio::net::lookup_host((host(pod), 0)),
-        );
-        let address = lookup.await.ok()?.ok()?.next()?.ip().to_string();
+        let address = resolve(&host(pod)).await?;
         self.0.borrow_mut().insert(pod.to_owned(), address.clone());
         Some(address)
     }
@@ -148,9 +153,12 @@ impl View {
 }
 
 /// The release at one moment. Its lists follow the ConfigMap.
+#[derive(Clone)]
 pub(super) struct Release {
     pub servers: Vec<String>,
     pub server_addresses: Vec<Option<String>>,
+    /// Other addresses by which Sentinels know servers, during an upgrade to 6.2 or later.
+    aliases: BTreeMap<String, usize>,
     pub sentinels: Vec<String>,
     /// For each Sentinel that responds.
     pub views: Vec<Option<View>>,
@@ -167,6 +175,7 @@ impl Release {
         }
         Self {
             server_addresses: addresses.of_all(&servers).await,
+            aliases: BTreeMap::new(),
             servers,
             views: vec![None; sentinels.len()],
             sentinels,
@@ -179,10 +188,54 @@ impl Release {
             .sentinels
             .iter()
             .map(async |pod| View::of(&connect(pod).await.ok()?).await.ok());
-        Self {
+        let mut release = Self {
             views: join_all(views).await,
             ..release
+        };
+        if release
+            .named_addresses()
+            .any(|address| release.member(address).is_none())
+        {
+            let aliases = release
+                .servers
+                .iter()
+                .enumerate()
+                .map(async |(member, pod)| {
+                    let (service, name) = (service_host(pod), pod_host(pod));
+                    let (of_service, of_pod) = tokio::join!(resolve(&service), resolve(&name));
+                    [of_service, of_pod, Some(name)]
+                        .into_iter()
+                        .flatten()
+                        .map(move |alias| (alias, member))
+                });
+            release.aliases = join_all(aliases).await.into_iter().flatten().collect();
+            // A Service that was created again has another address.
+            addresses.0.borrow_mut().clear();
         }
+        release
+    }
+
+    fn named_addresses(&self) -> impl Iterator<Item = &str> {
+        self.views
+            .iter()
+            .flatten()
+            .filter_map(|view| view.address.as_deref())
+    }
+
+    /// The same, where a server has only the address that it announces now.
+    pub(super) fn without_aliases(&self) -> Self {
+        Self {
+            aliases: BTreeMap::new(),
+            ..self.clone()
+        }
+    }
+
+    /// The address at which the Sentinels monitor a server, or else its own. They would correct a replica that used another.
+    pub(super) fn monitored_address(&self, member: usize) -> Result<&str> {
+        let named = self
+            .named_addresses()
+            .find(|address| self.member(address) == Some(member));
+        named.map_or_else(|| self.address(member), Ok)
     }
 
     /// The index of the server at an address.
@@ -190,6 +243,7 @@ impl Release {
         self.server_addresses
             .iter()
             .position(|it| it.as_deref() == Some(address))
+            .or(self.aliases.get(address).copied())
     }
 
     /// The index of this pod's server.
@@ -244,11 +298,14 @@ impl Release {
             commands.extend(password.map(|_| words(&format!("SENTINEL RESET {name}"))));
             session.all_in_secret(&commands).await?;
         }
-        // A Sentinel ignores its own messages.
-        let sender = self
+        // A Sentinel ignores its own messages and, in 6.2, those of a sender whose name it cannot resolve.
+        let others = self
             .sentinels
             .iter()
-            .find(|other| *other != sentinel)
+            .zip(&self.views)
+            .filter(|(other, _)| *other != sentinel);
+        let (sender, _) = others
+            .min_by_key(|(_, view)| view.is_none())
             .ok_or("the release has only one Sentinel")?;
         let origin = addresses
             .of(sender)

@@ -2,7 +2,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use midships_client_redis::connection::{Answer, add, is_about_credentials};
 use midships_client_redis::{
@@ -126,9 +126,11 @@ impl Session {
         let replies = self.connection.send(&pipeline).await;
         let needs_login =
             |reply: &Answer| reply.as_ref().is_err_and(|error| error.code == "NOAUTH");
+        // A connection that has only timed out still works, and a new one might be over the client limit.
+        let is_closed = |error: &CallError| !matches!(error, CallError::NoAnswer { source, .. } if source.is_timeout());
         if replies
             .as_ref()
-            .map_or(true, |replies| replies.iter().any(needs_login))
+            .map_or_else(is_closed, |replies| replies.iter().any(needs_login))
         {
             self.is_broken.set(true);
         }
@@ -293,6 +295,28 @@ impl Local {
         let session = Rc::new(Session::local().await?);
         self.0.replace(Some(Rc::clone(&session)));
         Ok(session)
+    }
+
+    /// Connects for a step of a stop, which must survive a slow command or a `CLIENT KILL`. Also returns `INFO replication`.
+    pub(super) async fn get_patiently(&self) -> Call<(Rc<Session>, InfoFields)> {
+        let began = Instant::now();
+        loop {
+            let attempt = async {
+                let session = self.get().await?;
+                session
+                    .info(&["INFO", "replication"])
+                    .await
+                    .map(|info| (session, info))
+            };
+            match attempt.await {
+                Err(CallError::NoAnswer { .. } | CallError::Refused { .. })
+                    if began.elapsed() < Duration::from_secs(20) =>
+                {
+                    tokio::time::sleep(Duration::from_millis(20)).await;
+                }
+                outcome => return outcome,
+            }
+        }
     }
 
     /// Waits until the server has provably loaded its data.

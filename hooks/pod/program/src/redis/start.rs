@@ -127,16 +127,16 @@ pub(super) async fn prepare(role: Role) -> Result<Vec<String>> {
 
     match role {
         Role::Cluster if cluster::site::is_standby() => {
-            settings.add(&cluster::site::standby_lines()?)
+            settings.add(&cluster::site::standby_lines()?);
         }
         Role::Cluster => {
             let alive_at = alive_at
                 .or(Some(history.age.time).filter(|time| *time >= SALVAGED))
                 .unwrap_or_else(files::now);
-            cluster::start::prepare(&mut settings, history, alive_at, keeps).await?;
+            cluster::start::prepare(&mut settings, alive_at, keeps).await?;
         }
         Role::SentinelServer if upstream.is_none() => {
-            sentinel::join::prepare(&mut settings, &history, &version).await?
+            sentinel::join::prepare(&mut settings, &history, &version).await?;
         }
         _ => {}
     }

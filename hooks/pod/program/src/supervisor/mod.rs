@@ -18,8 +18,8 @@ use crate::{Result, files, status};
 
 /// The exit status of a container that is stopped before its server has started.
 const TERMINATED: u8 = 143;
-/// How long the agent may hand over. Its own deadlines add up to less.
-const LONGEST_HANDOVER: Duration = Duration::from_secs(100);
+/// How long the agent may hand over. The server needs the rest of the grace period, which is a minute plus its time to save.
+const LONGEST_HANDOVER: Duration = Duration::from_secs(55);
 const RESTART_DELAY: Duration = Duration::from_secs(1);
 
 fn this_program(step: &str, role: Role) -> Command {

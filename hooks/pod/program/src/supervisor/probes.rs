@@ -6,16 +6,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
-use tokio::net::{TcpListener, TcpStream, UnixStream};
-use tokio::sync::{Mutex, Semaphore};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 use crate::{Result, files, status};
 
 static HAS_SERVER: AtomicBool = AtomicBool::new(false);
-/// Callers must use up neither the container's memory nor the server's connections.
+/// Callers must not use up the container's memory.
 static CALLERS: Semaphore = Semaphore::const_new(512);
-static PINGING: Mutex<()> = Mutex::const_new(());
 
 /// From now on, the container is alive only if the server responds. A start that waits for peers or for a repair is not killed.
 pub(super) fn expect_server() {
@@ -56,20 +55,10 @@ async fn requested_path(stream: &mut TcpStream) -> io::Result<String> {
     Ok(request.split(' ').nth(1).unwrap_or_default().to_owned())
 }
 
-/// Any response counts, such as `LOADING`, `BUSY`, `NOAUTH` or too many clients.
-async fn ping() -> io::Result<u8> {
-    let _turn = PINGING.lock().await;
-    let mut server = UnixStream::connect(files::path(status::SOCKET)).await?;
-    // A server at its client limit has responded and closed the connection by now.
-    drop(server.write_all(b"PING\r\n").await);
-    server.read_u8().await
-}
-
 async fn respond(mut stream: TcpStream) -> io::Result<()> {
     let path = timeout(Duration::from_secs(2), requested_path(&mut stream)).await??;
     let is_alive = async {
-        !HAS_SERVER.load(Ordering::Relaxed)
-            || matches!(timeout(Duration::from_mins(1), ping()).await, Ok(Ok(_)))
+        !HAS_SERVER.load(Ordering::Relaxed) || status::responds(Duration::from_mins(1)).await
     };
     let body = match path.as_str() {
         "/alive" => is_alive.await.then(String::new),

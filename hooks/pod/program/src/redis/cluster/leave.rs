@@ -23,14 +23,11 @@ pub(in crate::redis) async fn run(local: &Local, keeper: &mut Keeper) -> Result 
     if site::is_standby() {
         return Ok(());
     }
-    let server = local.get().await?;
-    let (nodes, info) = (
-        server.nodes().await?,
-        server.info(&["INFO", "replication"]).await?,
-    );
+    let (server, info) = local.get_patiently().await?;
+    let nodes = server.nodes().await?;
     let mut complaint = log::Complaint::default();
     if shards::has_slots(&nodes.myself) {
-        hand_over(&server).await?;
+        complaint.note(hand_over(local).await);
     } else {
         // The server does not forget the others itself. While it still responds, it would tell clients that there are no slots.
         let has_own_keys =
@@ -43,7 +40,7 @@ pub(in crate::redis) async fn run(local: &Local, keeper: &mut Keeper) -> Result 
         }
     }
     // A replica may have been promoted meanwhile.
-    let info = server.info(&["INFO", "replication"]).await?;
+    let (server, info) = local.get_patiently().await?;
     if info.is_master() && !info.replicas().is_empty() {
         complaint.note(departure::end_writes(&server).await);
     }
@@ -52,9 +49,13 @@ pub(in crate::redis) async fn run(local: &Local, keeper: &mut Keeper) -> Result 
 }
 
 /// Has the replica with the most data take over. It waits until it has everything.
-async fn hand_over(server: &Session) -> Result {
+async fn hand_over(local: &Local) -> Result {
     for attempt in 0..ATTEMPTS {
-        let mut replicas = server.info(&["INFO", "replication"]).await?.replicas();
+        let (server, info) = local.get_patiently().await?;
+        if !info.is_master() {
+            return Ok(());
+        }
+        let mut replicas = info.replicas();
         replicas.sort_by_key(|(_, offset)| Reverse(*offset));
         let mut staying = Vec::new();
         for (address, _) in replicas {

@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use futures::future::join_all;
-use midships_client_redis::{ClusterNodes, NodeId, Slots};
+use midships_client_redis::{ClusterNodes, Node, NodeId, Slots};
 use midships_pod_decisions::redis::shard::is_newer;
 use tokio::time::sleep;
 
@@ -13,7 +13,7 @@ use super::returning::Replica;
 use crate::redis::facts::Facts;
 use crate::redis::session::{Local, Replication};
 use crate::redis::shards;
-use crate::{Result, files, log};
+use crate::{Result, environment, files, log};
 
 /// The master and its slots as of this replica's start, until the replica is in sync.
 pub(super) const FOLLOWED: &str = "/run/redis/followed";
@@ -39,30 +39,31 @@ pub(in crate::redis) async fn run(local: &Local) {
 
 async fn round(local: &Local, master: &NodeId, slots: &Slots) -> Result {
     let server = local.get().await?;
-    let info = server.info(&["INFO", "replication"]).await?;
-    if info.is_master() || info.is_linked() {
-        return files::remove(FOLLOWED);
-    }
-    let (nodes, peers, own) = (
+    let (info, nodes) = (
+        server.info(&["INFO", "replication"]).await?,
         server.nodes().await?,
-        shards::peers(),
-        Facts::own().history.age,
     );
-    if nodes
-        .others
-        .get(master)
-        .is_none_or(midships_client_redis::Node::is_master)
-    {
+    if nodes.myself.is_master() || info.is_linked() {
+        return files::remove(FOLLOWED);
+    } else if nodes.others.get(master).is_none_or(Node::is_master) {
         return Ok(());
     }
-    let is_older = |peer: Replica| {
-        (peer.age.time > 0 || peer.told.facts().is_some()) && is_newer(own, peer.age, 0)
-    };
-    if !join_all(peers.iter().map(|pod| Replica::ask(pod)))
-        .await
-        .into_iter()
-        .all(|peer| peer.is_some_and(is_older))
-    {
+    let (peers, own) = (shards::peers(), Facts::own().history.age);
+    let gives_way = peers.iter().map(async |pod| {
+        Replica::ask(pod)
+            .await
+            .is_some_and(|peer| match peer.told.facts() {
+                // Of equal copies, the first pod's takes over.
+                Some(_) => {
+                    is_newer(own, peer.age, 0)
+                        || (own.is_intact()
+                            && !is_newer(peer.age, own, 0)
+                            && *pod > environment::pod())
+                }
+                None => peer.age.time > 0 && is_newer(own, peer.age, 0),
+            })
+    });
+    if join_all(gives_way).await.contains(&false) {
         return Ok(());
     }
     log::say("the master has returned as a replica with older data: taking over its slots");

@@ -117,36 +117,10 @@ pub(super) async fn yield_to_replica(
     let (mut wait, mut attempts) = (absence::Wait::default(), Vec::<Instant>::new());
     for round in 0.. {
         let pods = shards::peers();
-        let responses = join_all(pods.iter().map(async |pod| {
-            let nodes = shards::nodes_of(pod).await;
-            let follows = nodes.as_ref().is_ok_and(|it| {
-                it.myself.role
-                    == Role::Replica {
-                        of: Some(master.id.clone()),
-                    }
-            });
-            let replica = if follows {
-                Replica::ask(pod).await
-            } else {
-                None
-            };
-            let peer = match (&replica, &nodes) {
-                (Some(replica), _) => Peer::Replica {
-                    age: replica.age,
-                    live_offset: replica.live_offset,
-                },
-                (None, Ok(_)) if !follows => Peer::Unrelated,
-                (None, Err(error)) if error.to_string().contains("cluster support disabled") => {
-                    Peer::Unrelated
-                }
-                _ => Peer::Silent,
-            };
-            (peer, nodes, replica)
-        }));
-        let responses = responses.await;
-        responses
-            .iter()
-            .for_each(|(_, nodes, _)| hearing.hear(nodes));
+        let responses = join_all(pods.iter().map(|pod| survey_peer(pod, master))).await;
+        for (_, nodes, _) in &responses {
+            hearing.hear(nodes);
+        }
         let peers: Vec<_> = responses.iter().map(|(peer, ..)| *peer).collect();
         let absent: Vec<_> = pods
             .iter()
@@ -194,7 +168,7 @@ pub(super) async fn yield_to_replica(
                 && replicas().any(|replica| matches!(replica.told, Told::Nothing)) => {}
             ShardStart::Start => break,
             ShardStart::Await => {
-                wait.announce(&absent, "they may have newer data than this volume")
+                wait.announce(&absent, "they may have newer data than this volume");
             }
             ShardStart::Yield(heir)
                 if attempts.last().is_none_or(|last| last.elapsed() >= ATTEMPT) =>
@@ -236,4 +210,31 @@ pub(super) async fn yield_to_replica(
         }));
     }
     absence::end()
+}
+
+async fn survey_peer(pod: &str, master: &Node) -> (Peer, Call<ClusterNodes>, Option<Replica>) {
+    let nodes = shards::nodes_of(pod).await;
+    let follows = nodes.as_ref().is_ok_and(|it| {
+        it.myself.role
+            == Role::Replica {
+                of: Some(master.id.clone()),
+            }
+    });
+    let replica = if follows {
+        Replica::ask(pod).await
+    } else {
+        None
+    };
+    let peer = match (&replica, &nodes) {
+        (Some(replica), _) => Peer::Replica {
+            age: replica.age,
+            live_offset: replica.live_offset,
+        },
+        (None, Ok(_)) if !follows => Peer::Unrelated,
+        (None, Err(error)) if error.to_string().contains("cluster support disabled") => {
+            Peer::Unrelated
+        }
+        _ => Peer::Silent,
+    };
+    (peer, nodes, replica)
 }

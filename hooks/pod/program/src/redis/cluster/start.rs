@@ -1,7 +1,7 @@
 //! Configures a cluster node that is about to start.
 
 use midships_client_redis::ClusterNodes;
-use midships_pod_decisions::redis::history::{self, History};
+use midships_pod_decisions::redis::history;
 
 use super::{reclaim, returning};
 use crate::environment::{self, split_ordinal, variable};
@@ -97,11 +97,10 @@ async fn announce(settings: &mut Settings, nodes: Option<ClusterNodes>) -> Resul
 /// `alive_at` is when the volume was last in use.
 pub(in crate::redis) async fn prepare(
     settings: &mut Settings,
-    mut history: History,
     alive_at: u64,
     keeps: Keeps,
 ) -> Result {
-    let nodes = nodes_file::read()?;
+    let (nodes, mut history) = (nodes_file::read()?, Facts::own().history);
     announce(settings, nodes.clone()).await?;
     // A server that has never known another is for a hook Job to add.
     let Some(nodes) = nodes.filter(|nodes| shards::known(nodes).next().is_some()) else {

@@ -256,10 +256,10 @@ pub(super) async fn prepare(keeps: Keeps, settings: &Settings, version: &Version
             .parse()
             .or_else(|_| conversion::databases_in_aof())?;
         // A server does not start with an AOF that has a disabled command.
-        let had_disabled = files::read(LAST_DISABLED);
+        let recorded = files::read(LAST_DISABLED);
         let has_disabled = disabled
             .iter()
-            .any(|command| !had_disabled.lines().any(|line| line == *command));
+            .any(|command| !recorded.lines().any(|line| line == *command));
         if keeps != Keeps::AppendOnly || needed > databases || has_disabled {
             conversion::aof_to_snapshot(settings, databases, needed).await?;
         }

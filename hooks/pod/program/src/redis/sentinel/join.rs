@@ -247,7 +247,7 @@ impl Joiner<'_> {
                 );
             }
             Decision::Follow(master) if upstream != Some(master) => {
-                let address = release.address(master)?;
+                let address = release.monitored_address(master)?;
                 log::say(&format!("the master is {address}"));
                 server
                     .tell(&[
@@ -260,10 +260,10 @@ impl Joiner<'_> {
             Decision::Promote(named) => self.promote(server, &release, named).await?,
             Decision::Open if !has_joined => {
                 self.open(server, own.text("role").unwrap_or_default())
-                    .await?
+                    .await?;
             }
             Decision::Open | Decision::Wait | Decision::Follow(_) => {
-                self.checked = Some(Instant::now())
+                self.checked = Some(Instant::now());
             }
         }
         Ok(())
@@ -277,7 +277,7 @@ impl Joiner<'_> {
         Named { member, epoch }: Named,
     ) -> Result {
         let member = member.ok_or("no server was chosen")?;
-        let (pod, address) = (&release.servers[member], release.address(member)?);
+        let (pod, address) = (&release.servers[member], release.monitored_address(member)?);
         let responding = release
             .sentinels
             .iter()
@@ -295,10 +295,13 @@ impl Joiner<'_> {
         }
         log::say(&format!("promoting {pod}, which has the newest data"));
         let promotion = ["REPLICAOF", "NO", "ONE"];
-        if member == release.me() {
+        // Its priority tells pods of chart 0.7 that it has data, until it has joined.
+        if member == release.me() && server.setting("replica-priority").await? == "0" {
             server
                 .all(&[&["CONFIG", "SET", "replica-priority", "1"], &promotion])
                 .await?;
+        } else if member == release.me() {
+            server.tell(&promotion).await?;
         } else {
             sentinels::connect_to_server(pod)
                 .await?

@@ -20,19 +20,18 @@ const POLL: Duration = Duration::from_millis(50);
 const STEP: Duration = Duration::from_secs(15);
 
 pub(in crate::redis) async fn run(local: &Local, keeper: &mut Keeper) -> Result {
-    let server = local.get().await?;
-    let info = server.info(&["INFO", "replication"]).await?;
+    let (server, info) = local.get_patiently().await?;
     if info.is_master() {
         match hand_over(&server, local, keeper).await {
             Ok(true) => return Ok(()),
             outcome => log::Complaint::default().note(outcome.map(drop)),
         }
-        departure::end_writes(&*local.get().await?).await?;
+        departure::end_writes(&local.get_patiently().await?.0).await?;
     } else if info.is_linked() && standby::primary(&Settings::running()).is_none() {
         let caught_up = departure::catch_up(&server, &info).await;
         // The record needs the link, and the master's pause is short.
         let recorded = keeper.round(local, true).await;
-        let info = server.info(&["INFO", "replication"]).await?;
+        let (server, info) = local.get_patiently().await?;
         if info.is_master() {
             // The Sentinels have promoted it meanwhile.
             departure::end_writes(&server).await?;
@@ -134,7 +133,7 @@ async fn hand_over(server: &Session, local: &Local, keeper: &mut Keeper) -> Resu
             release = Release::look(&addresses).await;
         }
     }
-    let (reports, own) = (release.reports(), release.address(release.me())?);
+    let (reports, own) = (release.reports(), release.monitored_address(release.me())?);
     let mut naming = release.sentinels.iter().zip(&release.views);
     let leader = naming.find(|(_, view)| {
         view.as_ref()

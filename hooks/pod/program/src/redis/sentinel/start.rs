@@ -52,7 +52,7 @@ pub(in crate::redis) async fn prepare() -> Result<Vec<String>> {
     volume::check();
     let (secret, version, addresses) =
         (Secret::read()?, Version::of_image()?, Addresses::default());
-    let (own, pod, name) = (addresses.own().await?, environment::pod(), master_name());
+    let (own, pod) = (addresses.own().await?, environment::pod());
     // The last line may have been cut off.
     let whole_lines = || {
         Settings(
@@ -84,6 +84,40 @@ pub(in crate::redis) async fn prepare() -> Result<Vec<String>> {
         }
     }
 
+    remember(&mut settings, &last, &addresses, secret.password.as_deref()).await;
+    files::write_private(CONFIGURATION, &settings.0)?;
+    secret.record_use()?;
+
+    // After the configuration, which the old addresses translate.
+    let known = release.servers.iter().zip(&release.server_addresses);
+    files::write(
+        PLACES,
+        &known
+            .filter_map(|(pod, address)| Some(format!("{pod} {}\n", address.as_ref()?)))
+            .collect::<String>(),
+    )?;
+    drop(files::write(RECORDS_MASTER, ""));
+    Facts {
+        sighting: recorded_sighting(),
+        ..Facts::default()
+    }
+    .publish()?;
+    Ok(vec![
+        image::program("server")?,
+        files::spelled(CONFIGURATION),
+        "--sentinel".to_owned(),
+    ])
+}
+
+/// Adds the master, its epochs and its replicas from the last configuration.
+async fn remember(
+    settings: &mut Settings,
+    last: &Settings,
+    addresses: &Addresses,
+    password: Option<&str>,
+) {
+    let (release, port) = (Release::listed(addresses).await, Settings::sentinel_port());
+    let (pod, name) = (environment::pod(), master_name());
     // The addresses change when a release goes from Services to names.
     let places = files::read(PLACES);
     let current = |line: &str| {
@@ -103,7 +137,7 @@ pub(in crate::redis) async fn prepare() -> Result<Vec<String>> {
         .next()
         .and_then(current)
     {
-        for command in sentinels::monitoring(&master, secret.password.as_deref()) {
+        for command in sentinels::monitoring(&master, password) {
             settings.add(&match &command[1..] {
                 [_, name, key, value] if command[1] == "SET" => {
                     format!("sentinel {key} {name} {}", quote(value))
@@ -147,26 +181,4 @@ pub(in crate::redis) async fn prepare() -> Result<Vec<String>> {
             .map(|epoch| format!("sentinel current-epoch {epoch}"))
             .unwrap_or_default(),
     );
-    files::write_private(CONFIGURATION, &settings.0)?;
-    secret.record_use()?;
-
-    // After the configuration, which the old addresses translate.
-    let known = release.servers.iter().zip(&release.server_addresses);
-    files::write(
-        PLACES,
-        &known
-            .filter_map(|(pod, address)| Some(format!("{pod} {}\n", address.as_ref()?)))
-            .collect::<String>(),
-    )?;
-    drop(files::write(RECORDS_MASTER, ""));
-    Facts {
-        sighting: recorded_sighting(),
-        ..Facts::default()
-    }
-    .publish()?;
-    Ok(vec![
-        image::program("server")?,
-        files::spelled(CONFIGURATION),
-        "--sentinel".to_owned(),
-    ])
 }

@@ -69,7 +69,7 @@ pub(in crate::redis) async fn run(local: &Local) {
             ask().await
         };
         // A refusal is a response too.
-        let is_silent = response.as_ref().is_err_and(session::is_silence);
+        let is_silent = response.is_err() && !status::responds(Duration::from_secs(1)).await;
         status::set_unready(is_silent.then_some("the Sentinel does not respond"));
         let pause = match response {
             Ok((sentinel, view)) => {
@@ -132,13 +132,16 @@ impl Watcher {
         let Some(own) = release.named_by(view) else {
             return self.find_master(&release).await;
         };
-        let correction = Sentinels(&release.reports()).correction_of(own);
+        let exact = release.without_aliases();
+        let correction = exact
+            .named_by(view)
+            .and_then(|own| Sentinels(&exact.reports()).correction_of(own));
         self.doubts = correction.map_or(0, |_| self.doubts + 1);
         if let Some(named) = correction.filter(|_| self.doubts >= DOUBTS) {
             sentinel
                 .tell(&["SENTINEL", "REMOVE", &master_name()])
                 .await?;
-            return self.learn(&release, named).await;
+            return self.learn(&exact, named).await;
         }
         self.reconnect(sentinel, &release, view, own).await?;
         if has_turn && is_well {
@@ -189,7 +192,7 @@ impl Watcher {
     }
 
     async fn learn(&self, release: &Release, named: Named) -> Result {
-        let address = release.address(
+        let address = release.monitored_address(
             named
                 .member
                 .ok_or("the other Sentinels name a master that is not in this pod's list yet")?,
