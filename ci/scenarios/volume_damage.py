@@ -42,7 +42,7 @@ def volume_damage(trial: Trial) -> None:
 @scenario("redis-damage-versions", alone=True, needs_program="micromamba")
 def damage_versions(trial: Trial) -> None:
     """On loopback, Redis 7.4, Redis 8.8 and Valkey 9.1 have exact data or stay down, whichever one or two files are damaged."""
-    on_each_server(trial, "-p", "midships-generate", "--test=redis_damage_scripts", "--", "--ignored")
+    on_each_server(trial, "-p", "midships-pod", "--test=pods", "--", "--ignored", "damage::")
 
 
 def shell(release: ChartRelease, pod: dict[str, Any], script: str) -> str:

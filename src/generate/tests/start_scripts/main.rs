@@ -5,7 +5,6 @@ mod memory;
 mod pins;
 mod programs;
 mod rabbitmq;
-mod redis;
 mod rocketmq;
 mod rocketmq_outdated;
 mod rocketmq_tables;
@@ -43,12 +42,7 @@ impl Pod {
                 rest[..rest.find("\n}\n").unwrap() + 3].to_owned()
             })
         };
-        let server = "charts/redis/scripts/server.sh";
-        let mut script = if file.contains("rocketmq") {
-            read("charts/rocketmq/scripts/store.sh", Some("write_record"))
-        } else {
-            read(server, Some("write_record")) + &read(server, Some("flush"))
-        };
+        let mut script = read("charts/rocketmq/scripts/store.sh", Some("write_record"));
         script += &read(file, function);
         for place in [
             "/data",
@@ -57,6 +51,7 @@ impl Pod {
             "/var/lib/",
             "/scripts/",
             "/etc/",
+            "/tmp/midships-",
             "/dev/termination-log",
         ] {
             script = script.replace(place, &format!(".{place}"));
@@ -110,7 +105,7 @@ fn a_pod_that_was_copied_from_another_namespace_is_refused() {
             ("scripts/namespace", rendered),
         ]);
         let output = pod.run(
-            "charts/redis/scripts/namespace.sh",
+            "charts/rocketmq/scripts/namespace.sh",
             None,
             &format!("refuse_copy '{name}'"),
         );
@@ -120,6 +115,35 @@ fn a_pod_that_was_copied_from_another_namespace_is_refused() {
             (!output.status.success(), is_explained),
             (is_refused, is_refused),
             "{search} {name}: {output:?}"
+        );
+    }
+}
+
+#[test]
+fn consent_names_exactly_the_awaited_pods() {
+    let [absence, start_without] =
+        ["absence", "start-without"].map(|name| format!("charts/rocketmq/scripts/{name}.sh"));
+    for (words, is_accepted) in [
+        ("b1 b2 --accept-data-loss", true),
+        ("b1 --accept-data-loss", false),
+        ("b1 b2", false),
+    ] {
+        let paths = "awaited=tmp/midships-awaited given_up=tmp/midships-given-up";
+        let pod = Pod::new(&[("tmp/.keep", ""), ("scripts/absence.sh", paths)]);
+        let succeeds = |commands| pod.run(&absence, None, commands).status.success();
+        let consents = || {
+            pod.run_with(&format!("set -- {words}"), &start_without, None, "")
+                .status
+                .success()
+        };
+        assert!(!consents() && !succeeds("is_given_up 'b1 b2' why"));
+        assert_eq!(
+            [consents(), succeeds("is_given_up 'b1 b2' why")],
+            [is_accepted; 2],
+            "{words}"
+        );
+        assert!(
+            !succeeds("is_given_up b2 why") && !succeeds("stop_waiting; is_given_up 'b1 b2' why")
         );
     }
 }

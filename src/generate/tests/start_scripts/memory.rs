@@ -1,4 +1,4 @@
-//! The memory settings of each family under a lowered limit.
+//! The memory settings of the brokers under a lowered limit.
 
 use super::*;
 
@@ -20,17 +20,11 @@ fn with_memory_limit(pod: &Pod, file: &str, function: &str, commands: &str) -> S
 }
 
 #[test]
-fn each_family_reduces_its_memory_settings_only_under_a_lowered_limit() {
-    let files = [
-        (
-            "config/server/redis.conf",
-            "# memory-limit 2048\nmaxmemory 1228mb\nmaxmemory-policy noeviction\n",
-        ),
-        (
-            "etc/rabbitmq/rabbitmq.conf",
-            "total_memory_available_override_value = 2147483648\nvm_memory_high_watermark.absolute = 300000000\n",
-        ),
-    ];
+fn each_broker_reduces_its_memory_settings_only_under_a_lowered_limit() {
+    let files = [(
+        "etc/rabbitmq/rabbitmq.conf",
+        "total_memory_available_override_value = 2147483648\nvm_memory_high_watermark.absolute = 300000000\n",
+    )];
     for (limit, is_unified, is_lowered) in [
         ("max", true, false),
         ("9223372036854771712", false, false),
@@ -39,10 +33,12 @@ fn each_family_reduces_its_memory_settings_only_under_a_lowered_limit() {
         ("1073741824", false, true),
     ] {
         let pod = limited(limit, is_unified, &files);
-        let lines = |chart| {
-            let script = format!("charts/{chart}/scripts/start.sh");
-            with_memory_limit(&pod, &script, "memory_lines", "memory_lines")
-        };
+        let rabbitmq = with_memory_limit(
+            &pod,
+            "charts/rabbitmq/scripts/start.sh",
+            "memory_lines",
+            "memory_lines",
+        );
         let java = with_memory_limit(
             &pod,
             "charts/rocketmq/scripts/java.sh",
@@ -52,45 +48,12 @@ fn each_family_reduces_its_memory_settings_only_under_a_lowered_limit() {
         );
         let expected = if is_lowered {
             [
-                "maxmemory 614mb\n",
                 "total_memory_available_override_value = 1073741824\nvm_memory_high_watermark.absolute = 188743680\n",
                 "409 256\n",
             ]
         } else {
-            ["", "", "819 512\n"]
+            ["", "819 512\n"]
         };
-        assert_eq!(
-            [lines("redis"), lines("rabbitmq"), java],
-            expected,
-            "{limit}"
-        );
-    }
-}
-
-#[test]
-fn the_memory_settings_of_redis_overwrite_no_variable_of_another_script() {
-    let conf = [(
-        "config/server/redis.conf",
-        "# memory-limit 2\nmaxmemory 2mb\n",
-    )];
-    let pod = limited("1048576", true, &conf);
-    let commands =
-        "set >before; memory_lines >/dev/null; set | grep -v -x -F -f before | cut -d = -f 1";
-    let assigned = with_memory_limit(
-        &pod,
-        "charts/redis/scripts/start.sh",
-        "memory_lines",
-        commands,
-    );
-    assert!(assigned.contains("memory_real"));
-    let scripts = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../charts/redis-sentinel/scripts");
-    for file in fs::read_dir(scripts).unwrap().map(|it| it.unwrap().path()) {
-        let script = fs::read_to_string(&file).unwrap();
-        for name in assigned.lines().filter(|name| name.len() > 1) {
-            assert!(
-                file.ends_with("start.sh") || !script.contains(&format!("{name}=")),
-                "{name} in {file:?}"
-            );
-        }
+        assert_eq!([rabbitmq, java], expected, "{limit}");
     }
 }

@@ -12,7 +12,7 @@ fn waits(pod: &Pod, value: &str, is_stated: bool, is_compared: bool) -> bool {
     write("defaulted", if is_stated { "" } else { "flush=old\n" });
     write("compared", if is_compared { "true" } else { "" });
     let commands = "has_data() { [ -e data/keys ]; }; default_fault; record_pins";
-    let fault = printed(&pod.run("charts/redis/scripts/pins.sh", None, commands));
+    let fault = printed(&pod.run("charts/rocketmq/scripts/pins.sh", None, commands));
     if fault.is_empty() {
         fs::write(pod.0.path().join("data/keys"), "").unwrap();
     }

@@ -22,9 +22,6 @@ fn start_without(script: &str, absent: &str) -> (Output, String) {
 #[test]
 fn a_required_program_stops_the_start_and_any_other_is_named_with_its_step() {
     for (script, required, optional, step) in [
-        ("redis/start.sh", "sed", "find", "repair the data files"),
-        ("redis-cluster/start.sh", "tee", "grep", "persistence mode"),
-        ("redis-sentinel/sentinel.sh", "mkfifo", "grep", "the master"),
         ("rocketmq/broker.sh", "sed", "bash", "send requests"),
         ("rocketmq/controller.sh", "head", "find", "the data volume"),
         ("rocketmq/name-server.sh", "sed", "du", "size of the logs"),

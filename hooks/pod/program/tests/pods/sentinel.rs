@@ -247,6 +247,39 @@ fn lead(pod: &mut Pod) -> Fake {
 
 #[test]
 #[ignore = "needs redis-server"]
+fn only_a_master_that_accepts_writes_records_that_its_data_is_current() {
+    let mut pod = Pod::new("sentinel-server", &format!("{AOF}\nbind 127.0.1.1"));
+    lead(&mut pod);
+    pod.start();
+    pod.ask("REPLICAOF NO ONE");
+    until(|| pod.passes("/ready"));
+    let now = || std::time::UNIX_EPOCH.elapsed().unwrap().as_secs();
+    let next_record = || {
+        // The first may come from an observation before the change.
+        for _ in 0..2 {
+            pod.remove("data/midships-history");
+            until(|| pod.has("data/midships-history"));
+        }
+        pod.read("data/midships-history")
+            .lines()
+            .next()
+            .unwrap()
+            .parse::<u64>()
+            .unwrap()
+    };
+    for (replicas, is_ready) in [(1_000_000, false), (1, true), (0, true)] {
+        pod.ask(&format!("CONFIG SET min-replicas-to-write {replicas}"));
+        let changed = now();
+        assert_eq!(
+            (next_record() > changed, pod.passes("/ready")),
+            (replicas == 0, is_ready),
+            "{replicas}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "needs redis-server"]
 fn a_master_that_stops_acknowledges_nothing_that_its_successor_lacks() {
     let shared = "protected-mode no\nrepl-diskless-sync-delay 0";
     let mut pod = Pod::new(
