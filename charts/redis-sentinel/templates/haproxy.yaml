@@ -292,9 +292,6 @@ spec:
       terminationGracePeriodSeconds: 40
       initContainers:
         {{- include "redis-sentinel@0.8.0.programContainer" (merge (dict "resources" $.Values.haproxy.resources "security" $security) $) | nindent 8 }}
-      {{- if false }}
-      initContainers:
-      {{- end }}
         {{- range $.Values.haproxy.pod.initContainers }}
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}

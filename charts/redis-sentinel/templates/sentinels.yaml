@@ -38,9 +38,6 @@
         {{- include "redis-sentinel@0.8.0.programContainer"
             (merge (dict "resources" $.Values.sentinels.resources "writesPassword" $exporterSignsIn "security" $security) $) |
             nindent 8 }}
-      {{- if false }}
-      initContainers:
-      {{- end }}
         {{- range $.Values.sentinels.pod.initContainers }}
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}

@@ -31,9 +31,6 @@
         {{- include "redis@0.8.0.ownerContainer" (merge (dict "resources" $.Values.server.resources "security" $security) $) | nindent 8 }}
       {{- end }}
         {{- include "redis@0.8.0.programContainer" (merge (dict "resources" $.Values.server.resources "writesPassword" $exporterSignsIn "security" $security) $) | nindent 8 }}
-      {{- if false }}
-      initContainers:
-      {{- end }}
         {{- range $.Values.server.pod.initContainers }}
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}

@@ -183,7 +183,10 @@ fn old_scripts_stay_unchanged_exactly_while_the_release_mounts_them() {
         fs::write(file, source).unwrap();
 
         let (own, name) = (format!("orders-{chart}"), format!("orders-{chart}-scripts"));
-        let pod = |cluster: &str, volume: Value| json!({"metadata": {"labels": {"midships/cluster": cluster}}, "spec": {"volumes": [volume]}});
+        let pod = |cluster: &str, volume: Value| {
+            let labels = json!({"midships/cluster": cluster});
+            json!({"metadata": {"labels": labels}, "spec": {"volumes": [volume]}})
+        };
         let old = json!({"name": "scripts", "configMap": {"name": name}});
         let new = pod(&own, json!({"name": "scripts", "emptyDir": {}}));
         let others = [

@@ -181,7 +181,8 @@ mod tests {
     #[test]
     fn a_new_pod_program_restarts_nothing_but_a_new_owner_does() {
         let pod = |image: &str, policy: &str, owner: &str| {
-            let container = |args: [&str; 2]| json!({"image": image, "imagePullPolicy": policy, "command": ["/midships-pod"], "args": args});
+            let container =
+                |args: [&str; 2]| json!({"image": image, "imagePullPolicy": policy, "args": args});
             json!({"spec": {"initContainers": [container(["own", owner]), container(["place", "/scripts"])], "containers": []}})
         };
         let old = || pod("hook:1", "Never", "999:999");
