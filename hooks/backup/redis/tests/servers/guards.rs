@@ -134,79 +134,32 @@ fn nothing_is_overwritten_unless_the_backup_before_it_succeeds() {
     }
 }
 
-/// Runs the chart's `gate.sh`, with `root` in place of the pod's volumes.
-fn in_pod(root: &Path, port: u16, commands: &str) {
-    let script = include_str!("../../../../../src/generate/src/templates/redis/scripts/gate.sh");
-    let script = script
-        .replace("/config/server/", "./")
-        .replace("/data/", "./");
-    let script = format!(
-        "run=. configuration=conf users=users used_password=absent server={} MIDSHIPS_KEEPS=snapshots declared='#{}'
-        ask() {{ redis-cli -p {port} \"$@\" 2>&1; }}\nflush() {{ sync \"$@\"; }}\n{script}\n{commands}",
-        program(),
-        "0".repeat(64)
-    );
-    assert!(
-        Command::new("sh")
-            .args(["-euc", &script])
-            .current_dir(root)
-            .status()
-            .unwrap()
-            .success()
-    );
-}
-
 #[test]
 #[ignore = "needs redis-server"]
 fn clients_are_kept_out_until_the_restore_has_finished() {
     if major() < 6 {
         return;
     }
-    let (origin, pod) = (filled(""), tempfile::tempdir().unwrap());
-    let start = |commands: &str| {
-        in_pod(
-            pod.path(),
-            0,
-            &format!(
-                "echo 'app ~* +@all' >users; echo 'user app on >word ~* +@all' >conf; {commands}; close_gate"
-            ),
-        );
-        Server::start(&fs::read_to_string(pod.path().join("conf")).unwrap())
-    };
-    drop(start("touch await-restore"));
-    // The server restarts with a part of the data.
-    let target = start("echo part >dump.rdb");
-    let is_closed = || {
-        target.run("SET heartbeat 1").starts_with("NOPERM")
-            && target.run("AUTH app word\nGET text").starts_with("NOPERM")
-    };
+    // The users with which the pod program starts a server that awaits its restore.
+    let target = Server::start(&format!(
+        "user default on nopass +@all resetkeys\nuser midships-restore on #{} ~* +@all",
+        "0".repeat(64)
+    ));
+    let origin = filled("");
+    let is_closed = || target.run("SET heartbeat 1").starts_with("NOPERM");
     assert!(is_closed());
     restore(&backup_of(&origin), &target, Never).unwrap();
-    in_pod(pod.path(), target.port, "follow_gate");
     assert!(is_closed());
     std::thread::scope(|scope| {
         let opening =
             scope.spawn(|| in_task(|control| gate::open(control, &servers(&[&target]))).unwrap());
-        until(|| {
-            in_pod(pod.path(), target.port, "follow_gate");
-            opening.is_finished()
-        });
+        until(|| target.run("ACL USERS") == "default");
+        // The pod admits clients once that user is gone, and the Job waits for it.
+        std::thread::sleep(Duration::from_millis(300));
+        assert!(is_closed() && !opening.is_finished());
+        target.run("ACL SETUSER default allkeys");
     });
-    assert_eq!(
-        (target.run("AUTH app word"), target.state()),
-        ("OK".to_owned(), origin.state())
-    );
-    assert_eq!(start("true").run("SET kept-volume 1"), "OK");
-    assert_eq!(
-        start("rm dump.rdb; touch admit-clients").run("SET new-volume 1"),
-        "OK"
-    );
-    let abandoned = start("rm admit-clients");
-    in_pod(pod.path(), abandoned.port, "rm await-restore; follow_gate");
-    assert_eq!(
-        abandoned.run("SET without-hooks 1\nACL USERS"),
-        "app default"
-    );
+    assert_eq!(target.state(), origin.state());
 }
 
 #[test]
