@@ -90,11 +90,11 @@ questions:
     type: "boolean"
   - variable: statusPort
     label: "状态端口"
-    description: "服务器和 Sentinel 的 Pod 应答 kubelet 探针及彼此查询的端口。被 Sidecar 占用，或启用 hostNetwork 时被节点占用，则需更改。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
+    description: "服务器 Pod 应答 kubelet 探针及彼此查询的端口，Sentinel 的 Pod 使用下一个端口。被 Sidecar 占用，或启用 hostNetwork 时被节点占用，则需更改。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "常规 – 专家"
     type: "int"
     min: 1024
-    max: 65535
+    max: 65534
   - variable: shards.count
     label: "分片数"
     description: "分片数量，每个分片一个主节点。缩容时先迁出编号最大的分片的槽，再移除这些分片。更改会在线迁移槽：迁入新分片，或迁出将被移除的分片。"
@@ -229,7 +229,7 @@ questions:
     max: 86400
   - variable: server.pod.startupSeconds
     label: "Pod 设置：启动超时 (s)"
-    description: "服务器开始应答之前允许的时间。加载数据期间服务器已能应答，因此该时限只用于之前的修复和持久化方式的转换。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
+    description: "Hook Job 和启动探针为一次启动预留的时间，不含加载数据。正在修复或转换文件的 Pod 无论耗时多久都不会被重启。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "服务器 – 专家"
     type: "int"
     min: 60

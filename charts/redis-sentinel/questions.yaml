@@ -97,11 +97,11 @@ questions:
     type: "boolean"
   - variable: statusPort
     label: "Status port"
-    description: "Port on which server and Sentinel pods answer the kubelet's probes and each other. Change it if a sidecar uses it, or the node with hostNetwork. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Port on which server pods answer the kubelet's probes and each other. Sentinel pods use the next one. Change it if a sidecar uses it, or the node with hostNetwork. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "General – Expert"
     type: "int"
     min: 1024
-    max: 65535
+    max: 65534
   - variable: servers.replicas
     label: "Replicas"
     description: "Number of replicas of the master. With 1, writes are rejected while it restarts, unless minReplicas is 0. Changing this adds or removes replicas, with a switchover if a removed pod is a master."
@@ -390,7 +390,7 @@ questions:
     max: 86400
   - variable: server.pod.startupSeconds
     label: "Pod settings: Startup timeout (s)"
-    description: "Time allowed until the server first responds. It must cover AOF repair and persistence conversion, but not data loading. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Time that hook Jobs and the startup probe allow for a start, without data loading. A pod that repairs or converts its files is not restarted, however long that takes. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server – Expert"
     type: "int"
     min: 60

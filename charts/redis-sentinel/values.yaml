@@ -213,8 +213,8 @@ server:
     # Time allowed to save data and stop (`terminationGracePeriodSeconds`). 0 means 60 seconds plus one second
     # per 32 MB of the memory limit. Unit: s. Allowed: 0 to 86400.
     terminationGracePeriodSeconds: 0
-    # Time allowed until the server first responds. It must cover AOF repair and persistence conversion, but
-    # not data loading. Unit: s. Allowed: 60 to 86400.
+    # Time that hook Jobs and the startup probe allow for a start, without data loading. A pod that repairs or
+    # converts its files is not restarted, however long that takes. Unit: s. Allowed: 60 to 86400.
     startupSeconds: 300
     # Overrides keys of `podSecurityContext` for these pods.
     securityContext: {}
@@ -1072,8 +1072,8 @@ logFiles:
 # true, false.
 allowUnsafeStreams: false
 
-# Port on which server and Sentinel pods answer the kubelet's probes and each other. Change it if a sidecar
-# uses it, or the node with `hostNetwork`. Allowed: 1024 to 65535.
+# Port on which server pods answer the kubelet's probes and each other. Sentinel pods use the next one. Change
+# it if a sidecar uses it, or the node with `hostNetwork`. Allowed: 1024 to 65534.
 statusPort: 9122
 
 # Global values of a parent chart: imageRegistry, imagePullSecrets and storageClass.

@@ -79,11 +79,11 @@ questions:
     type: "boolean"
   - variable: statusPort
     label: "Status port"
-    description: "Port on which server and Sentinel pods answer the kubelet's probes and each other. Change it if a sidecar uses it, or the node with hostNetwork. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
+    description: "Port on which server pods answer the kubelet's probes and each other. Sentinel pods use the next one. Change it if a sidecar uses it, or the node with hostNetwork. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
     group: "General – Expert"
     type: "int"
     min: 1024
-    max: 65535
+    max: 65534
   - variable: server.resources.requests.cpu
     label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
@@ -171,7 +171,7 @@ questions:
     max: 86400
   - variable: server.pod.startupSeconds
     label: "Pod settings: Startup timeout (s)"
-    description: "Time allowed until the server first responds. It must cover AOF repair and persistence conversion, but not data loading. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
+    description: "Time that hook Jobs and the startup probe allow for a start, without data loading. A pod that repairs or converts its files is not restarted, however long that takes. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
     group: "Server – Expert"
     type: "int"
     min: 60

@@ -58,17 +58,19 @@ server.pod.terminationGracePeriodSeconds|{{ printf "%v s where %v s are needed"
 {{- end }}
 
 {{- define "redis-cluster@0.8.0.rule.status-port-is-free" -}}
-{{- if eq (printf "%v" (int $.Values.statusPort)) "6379" "6380" "9121" "16379" "16380" "26379" "26380" }}
+{{- if eq (printf "%v" (ternary (int $.Values.statusPort) (add (int $.Values.statusPort) 1) true)) "6379" "6380" "9121" "16379" "16380" "26379" "26380" }}
 statusPort|{{ int $.Values.statusPort }}
 {{- end }}
 {{- range $index, $item := $.Values.server.pod.sidecars }}
-{{- if regexMatch (print "\"containerPort\":" (int $.Values.statusPort) "[^0-9]") (toJson $item.ports) }}
-server.pod.sidecars[{{ $index }}].ports|{{ printf "containerPort %v" (int $.Values.statusPort) }}
+{{- if regexMatch (print "\"containerPort\":" (ternary (int $.Values.statusPort) (add (int $.Values.statusPort) 1) true) "[^0-9]") (toJson $item.ports) }}
+server.pod.sidecars[{{ $index }}].ports|{{ printf "containerPort %v" (ternary (int $.Values.statusPort) (add (int $.Values.statusPort) 1) true) }}
 {{- end }}
 {{- end }}
 {{- range $index, $item := $.Values.server.pod.initContainers }}
-{{- if and (eq (default "" $item.restartPolicy | toString) "Always") (regexMatch (print "\"containerPort\":" (int $.Values.statusPort) "[^0-9]") (toJson $item.ports)) }}
-server.pod.initContainers[{{ $index }}].ports|{{ printf "containerPort %v" (int $.Values.statusPort) }}
+{{- if and (eq (default "" $item.restartPolicy | toString) "Always")
+    (regexMatch (print "\"containerPort\":" (ternary (int $.Values.statusPort) (add (int $.Values.statusPort) 1) true) "[^0-9]")
+      (toJson $item.ports)) }}
+server.pod.initContainers[{{ $index }}].ports|{{ printf "containerPort %v" (ternary (int $.Values.statusPort) (add (int $.Values.statusPort) 1) true) }}
 {{- end }}
 {{- end }}
 {{- end }}

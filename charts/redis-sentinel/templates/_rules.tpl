@@ -65,17 +65,23 @@ server.pod.terminationGracePeriodSeconds|{{ printf "%v s where %v s are needed"
 {{- end }}
 
 {{- define "redis-sentinel@0.8.0.rule.status-port-is-free" -}}
-{{- if and (eq $.section "server") (eq (printf "%v" (int $.Values.statusPort)) "6379" "6380" "9121" "16379" "16380" "26379" "26380") }}
+{{- if and (eq (printf "%v" (ternary (int $.Values.statusPort) (add (int $.Values.statusPort) 1) (ne $.section "sentinels")))
+      "6379" "6380" "9121" "16379" "16380" "26379" "26380") (or (eq $.section "server")
+      (not (eq (printf "%v" (int $.Values.statusPort)) "6379" "6380" "9121" "16379" "16380" "26379" "26380"))) }}
 statusPort|{{ int $.Values.statusPort }}
 {{- end }}
 {{- range $index, $item := $.field.pod.sidecars }}
-{{- if regexMatch (print "\"containerPort\":" (int $.Values.statusPort) "[^0-9]") (toJson $item.ports) }}
-{{ $.section }}.pod.sidecars[{{ $index }}].ports|{{ printf "containerPort %v" (int $.Values.statusPort) }}
+{{- if regexMatch (print "\"containerPort\":" (ternary (int $.Values.statusPort) (add (int $.Values.statusPort) 1) (ne $.section "sentinels")) "[^0-9]") (toJson $item.ports) }}
+{{ $.section }}.pod.sidecars[{{ $index }}].ports|{{ printf "containerPort %v" (ternary (int $.Values.statusPort) (add (int $.Values.statusPort) 1) (ne $.section "sentinels")) }}
 {{- end }}
 {{- end }}
 {{- range $index, $item := $.field.pod.initContainers }}
-{{- if and (eq (default "" $item.restartPolicy | toString) "Always") (regexMatch (print "\"containerPort\":" (int $.Values.statusPort) "[^0-9]") (toJson $item.ports)) }}
-{{ $.section }}.pod.initContainers[{{ $index }}].ports|{{ printf "containerPort %v" (int $.Values.statusPort) }}
+{{- if and (eq (default "" $item.restartPolicy | toString) "Always")
+    (regexMatch (print "\"containerPort\":"
+        (ternary (int $.Values.statusPort) (add (int $.Values.statusPort) 1) (ne $.section "sentinels")) "[^0-9]")
+      (toJson $item.ports)) }}
+{{ $.section }}.pod.initContainers[{{ $index }}].ports|{{ printf "containerPort %v"
+    (ternary (int $.Values.statusPort) (add (int $.Values.statusPort) 1) (ne $.section "sentinels")) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -39,7 +39,7 @@ spec:
             matchExpressions:
               - {key: midships/component, operator: In, values: [server, sentinel]}
       ports:
-        - port: {{ int .Values.statusPort }}
+        - port: {{ int $.Values.statusPort }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -79,7 +79,7 @@ spec:
             matchExpressions:
               - {key: midships/component, operator: In, values: [server, sentinel]}
       ports:
-        - port: {{ int .Values.statusPort }}
+        - port: {{ add1 $.Values.statusPort }}
 {{- if .Values.haproxy.enabled }}
 ---
 apiVersion: networking.k8s.io/v1

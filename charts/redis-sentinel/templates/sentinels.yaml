@@ -59,7 +59,7 @@
             - name: MIDSHIPS_NAMESPACE
               value: {{ $.Release.Namespace | quote }}
             - name: MIDSHIPS_STATUS_PORT
-              value: {{ int $.Values.statusPort | quote }}
+              value: {{ add1 $.Values.statusPort | quote }}
             {{- include "redis-sentinel@0.8.0.sentinelEnvironment" $ | nindent 12 }}
           ports:
             {{- if not $.Values.tls.enforced }}
@@ -71,7 +71,7 @@
               containerPort: 26380
             {{- end }}
             - name: status
-              containerPort: {{ int $.Values.statusPort }}
+              containerPort: {{ add1 $.Values.statusPort }}
           startupProbe:
             httpGet:
               path: /alive
@@ -230,7 +230,7 @@ spec:
       targetPort: 26380
     {{- end }}
     - name: status
-      port: {{ int $.Values.statusPort }}
+      port: {{ add1 $.Values.statusPort }}
 {{- range $number := until (int .Values.sentinels.count) }}
 ---
 # Before 6.2, its address is how others know the Sentinel: it outlives the pod.

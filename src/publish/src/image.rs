@@ -111,7 +111,7 @@ impl PublishedProgram {
     #[must_use]
     pub fn largest(self) -> usize {
         match self {
-            Self::Hook => 40_000_000,
+            Self::Hook => 55_000_000,
             Self::Console => 50_000_000,
         }
     }
@@ -510,7 +510,7 @@ mod tests {
             (program(62, &[1, 3]), "binary: linked dynamically"),
             (
                 large,
-                "image: 40004096 bytes unpacked, but the limit is 40000000; use a release build, or pass --allow-large-images",
+                "image: 55004160 bytes unpacked, but the limit is 55000000; use a release build, or pass --allow-large-images",
             ),
         ] {
             let message = hook_image(&binary, &program(62, &[]), "0.1.0")

@@ -3,7 +3,8 @@
 use std::time::{Duration, Instant};
 
 use crate::environment::PROGRAM;
-use crate::{Result, files, log};
+use crate::outcome::Result;
+use crate::{files, log};
 
 const AWAITED: &str = "/tmp/midships-awaited";
 const GIVEN_UP: &str = "/tmp/midships-given-up";

@@ -2,7 +2,8 @@
 
 use std::str::FromStr;
 
-use crate::{Result, files};
+use crate::files;
+use crate::outcome::Result;
 
 /// Where the init container puts this program.
 pub(crate) const PROGRAM: &str = "/scripts/midships-pod";

@@ -9,7 +9,8 @@ use std::time::{Duration, SystemTime};
 
 use midships_pod_decisions::marker;
 
-use crate::{Result, log};
+use crate::log;
+use crate::outcome::Result;
 
 /// Tests move all paths below one directory.
 static ROOT: LazyLock<String> =

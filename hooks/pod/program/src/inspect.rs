@@ -8,7 +8,8 @@ use std::io::{self, BufRead, BufReader, Seek, SeekFrom, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
-use crate::{Result, files, volume};
+use crate::outcome::Result;
+use crate::{files, volume};
 
 const USAGE: &str =
     "usage: midships-pod inspect deleted | disk | size | logs | file PATH [LAST_LINES]";

@@ -8,6 +8,7 @@ mod environment;
 mod files;
 mod inspect;
 mod log;
+mod outcome;
 mod pins;
 mod place;
 mod redis;
@@ -18,9 +19,7 @@ mod volume;
 use std::process::ExitCode;
 
 use crate::environment::Role;
-
-/// The error is a message for the container's log.
-type Result<T = ()> = std::result::Result<T, Box<dyn std::error::Error>>;
+use crate::outcome::Result;
 
 const USAGE: &str = "usage: midships-pod cli [--local] [ARGUMENT...] | why-unready | salvage [aof|rdb] | truncate-aof FILE | \
                      start-without POD... --accept-data-loss";

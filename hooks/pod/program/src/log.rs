@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-use crate::Result;
+use crate::outcome::Result;
 
 pub(crate) fn say(message: &str) {
     // One write, so that the server's lines cannot split it. A closed log must not end the process.

@@ -1,8 +1,9 @@
 //! The init containers, which run in the hook image.
 
 use crate::environment::PROGRAM;
+use crate::files;
+use crate::outcome::Result;
 use crate::redis::passwords;
-use crate::{Result, files};
 
 /// Copies this program into the pod, with the scripts that the manual names.
 pub(crate) fn program(directory: &str) -> Result {

@@ -8,8 +8,9 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpStream, UnixStream};
 use tokio::sync::Mutex;
 
-use crate::environment::variable;
-use crate::{Result, files, log};
+use crate::environment::{Role, variable};
+use crate::outcome::Result;
+use crate::{files, log};
 
 /// Why the pod is not ready. It is empty if the pod is ready.
 pub(crate) const UNREADY: &str = "/run/redis/unready";
@@ -24,6 +25,11 @@ const PATIENCE: Duration = Duration::from_secs(2);
 
 pub(crate) fn port() -> u16 {
     variable("STATUS_PORT").parse().unwrap_or(9122)
+}
+
+/// The port of the server pods. Sentinel pods have the next one.
+pub(crate) fn server_port() -> u16 {
+    port().saturating_sub(matches!(Role::of_container(), Ok(Role::Sentinel)).into())
 }
 
 pub(crate) fn set_unready(reason: Option<&str>) {
@@ -98,13 +104,20 @@ impl<T> Told<T> {
     }
 }
 
+/// Asks a server's pod.
 pub(crate) async fn ask<T: DeserializeOwned>(host: &str) -> Told<T> {
+    ask_at(host, server_port()).await
+}
+
+pub(crate) async fn ask_sentinel<T: DeserializeOwned>(host: &str) -> Told<T> {
+    ask_at(host, server_port().saturating_add(1)).await
+}
+
+async fn ask_at<T: DeserializeOwned>(host: &str, port: u16) -> Told<T> {
     let exchange = async {
-        let mut stream = TcpStream::connect((host, port())).await?;
-        let request = format!(
-            "GET /facts HTTP/1.1\r\nHost: {host}:{}\r\nConnection: close\r\n\r\n",
-            port()
-        );
+        let mut stream = TcpStream::connect((host, port)).await?;
+        let request =
+            format!("GET /facts HTTP/1.1\r\nHost: {host}:{port}\r\nConnection: close\r\n\r\n");
         stream.write_all(request.as_bytes()).await?;
         let mut response = String::new();
         stream.take(1 << 16).read_to_string(&mut response).await?;

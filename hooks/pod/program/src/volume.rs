@@ -5,7 +5,8 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 
 use crate::environment::{self, PROGRAM};
-use crate::{Result, files, log};
+use crate::outcome::Result;
+use crate::{files, log};
 
 pub(crate) const USAGE: &str = "/run/redis/volume-usage";
 

@@ -99,10 +99,11 @@ fn probes_ask_the_status_port_and_overrides_keep_their_tolerance() {
     for chart in CHARTS {
         let values = json!({"statusPort": 7001, "server": {"pod": {"startupSeconds": 600}}});
         for container in main_containers(&render(chart, &values)) {
-            assert_eq!(named(&container["ports"], "status")["containerPort"], 7001);
+            let port = 7001 + u16::from(container["name"] == "sentinel");
+            assert_eq!(named(&container["ports"], "status")["containerPort"], port);
             assert_eq!(
                 named(&container["env"], "MIDSHIPS_STATUS_PORT")["value"],
-                "7001"
+                port.to_string()
             );
             assert!(container["lifecycle"].is_null());
             let (start, unready, dead) = match (chart, container["name"].as_str()) {
@@ -150,7 +151,11 @@ fn only_the_releases_servers_and_sentinels_reach_the_status_port() {
             of_kind(&objects, "NetworkPolicy").filter_map(|it| it["spec"]["ingress"].as_array());
         let open = rules.flatten().filter(|rule| {
             let ports = rule["ports"].as_array();
-            ports.is_none_or(|ports| ports.contains(&json!({"port": 7001})))
+            ports.is_none_or(|ports| {
+                ports
+                    .iter()
+                    .any(|it| it["port"] == 7001 || it["port"] == 7002)
+            })
         });
         let peers: Vec<_> = open.map(|rule| rule["from"].clone()).collect();
         let expected: Vec<_> = expected

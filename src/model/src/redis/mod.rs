@@ -62,8 +62,6 @@ pub const CHART: &str = "redis";
 pub const PORT: u16 = 6379;
 /// The client port for TLS connections.
 pub const TLS_PORT: u16 = 6380;
-/// The default of `statusPort`.
-pub const STATUS_PORT: u16 = 9122;
 
 redis_values! {
     /// Values of the `redis` chart.

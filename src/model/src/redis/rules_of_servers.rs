@@ -237,16 +237,25 @@ pub(crate) const GRACE_PERIOD_COVERS_STOP: Rule = {
 /// Keeps the status port apart from the other ports of the pods in `sections`. The pod would not start otherwise.
 #[must_use]
 pub(crate) const fn status_port_is_free(sections: &'static [&'static str]) -> Rule {
-    const PORT: Int = int("statusPort");
+    const BASE: Int = int("statusPort");
+    const PORT: Int = SECTION
+        .is("sentinels")
+        .select(&BASE.plus(&number(1)), &BASE);
     const TAKEN: &[&str] = &["6379", "6380", "9121", "16379", "16380", "26379", "26380"];
     const USES_IT: Bool = json("{item}.ports").has_container_port(&PORT);
     const FOUND: Text = message!("containerPort {}", PORT);
     const RULE: Rule = Rule {
         id: "status-port-is-free",
-        allowed: "a statusPort that no sidecar uses, and none of ",
+        allowed: "a statusPort (for Sentinels, the next port) that no sidecar uses, and none of ",
         hint: "set statusPort to another port",
         check: group(&[
-            reject(PORT).when(&[SECTION.is("server"), message!("{}", PORT).is_in(TAKEN)]),
+            reject(BASE).when(&[
+                message!("{}", PORT).is_in(TAKEN),
+                any(&[
+                    SECTION.is("server"),
+                    message!("{}", BASE).is_in(TAKEN).not(),
+                ]),
+            ]),
             each(
                 "{section}.pod.sidecars",
                 &report("{item}.ports", FOUND).when(&[USES_IT]),

@@ -108,9 +108,10 @@ pub struct ServerPod {
     #[schemars(title = "Termination grace period", range(min = 0, max = 86400))]
     #[schemars(extend("x-title-zh" = "终止宽限期", "x-help-zh" = "服务器停止（包括写入数据）允许的时间（terminationGracePeriodSeconds）。0 表示一分钟，再按内存上限每 32 MB 加一秒。", "x-unit" = "s", "x-level" = "expert", "x-mutability" = "restart"))]
     pub termination_grace_period_seconds: u32,
-    /// Time allowed until the server first responds. It must cover AOF repair and persistence conversion, but not data loading.
+    /// Time that hook Jobs and the startup probe allow for a start, without data loading. A pod that repairs or converts its files is
+    /// not restarted, however long that takes.
     #[schemars(title = "Startup timeout", range(min = 60, max = 86400))]
-    #[schemars(extend("x-title-zh" = "启动超时", "x-help-zh" = "服务器开始应答之前允许的时间。加载数据期间服务器已能应答，因此该时限只用于之前的修复和持久化方式的转换。", "x-unit" = "s", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "启动超时", "x-help-zh" = "Hook Job 和启动探针为一次启动预留的时间，不含加载数据。正在修复或转换文件的 Pod 无论耗时多久都不会被重启。", "x-unit" = "s", "x-level" = "expert", "x-mutability" = "restart"))]
     pub startup_seconds: u32,
     /// The security contexts, and the user's containers.
     #[serde(flatten)]

@@ -113,10 +113,10 @@ macro_rules! redis_values {
             #[schemars(extend("x-title-zh" = "存在 Stream 时仍升级", "x-help-zh" = "即使存在 Stream 也升级到 Redis 8.8 或 8.10。执行 XDEL 和 XTRIM 之后，这些版本可能写出自己无法再加载的文件（redis/redis#15808）。关闭时，此类升级会被拒绝。", "x-level" = "expert", "x-mutability" = "online", "x-since" = "0.8.0"))]
             #[serde(default)]
             pub allow_unsafe_streams: bool,
-            /// Port on which server and Sentinel pods answer the kubelet's probes and each other. Change it if a sidecar uses it, or
-            /// the node with `hostNetwork`.
-            #[schemars(title = "Status port", range(min = 1024, max = 65535))]
-            #[schemars(extend("x-title-zh" = "状态端口", "x-help-zh" = "服务器和 Sentinel 的 Pod 应答 kubelet 探针及彼此查询的端口。被 Sidecar 占用，或启用 hostNetwork 时被节点占用，则需更改。", "x-level" = "expert", "x-mutability" = "restart", "x-since" = "0.8.0"))]
+            /// Port on which server pods answer the kubelet's probes and each other. Sentinel pods use the next one. Change it if a
+            /// sidecar uses it, or the node with `hostNetwork`.
+            #[schemars(title = "Status port", range(min = 1024, max = 65534))]
+            #[schemars(extend("x-title-zh" = "状态端口", "x-help-zh" = "服务器 Pod 应答 kubelet 探针及彼此查询的端口，Sentinel 的 Pod 使用下一个端口。被 Sidecar 占用，或启用 hostNetwork 时被节点占用，则需更改。", "x-level" = "expert", "x-mutability" = "restart", "x-since" = "0.8.0"))]
             #[serde(default = "crate::redis::shared_values::default_status_port")]
             pub status_port: u16,
         }
@@ -149,7 +149,7 @@ macro_rules! redis_values {
                     shared: $shared,
                     log_files: $crate::fields::servers::LogFiles::default(),
                     allow_unsafe_streams: false,
-                    status_port: $crate::redis::STATUS_PORT,
+                    status_port: $crate::redis::shared_values::default_status_port(),
                 }
             }
         }
@@ -178,7 +178,7 @@ macro_rules! redis_values {
 pub(crate) use redis_values;
 
 pub(crate) const fn default_status_port() -> u16 {
-    super::STATUS_PORT
+    9122
 }
 
 /// The path of a field, and the English and Chinese texts that replace its generic help.

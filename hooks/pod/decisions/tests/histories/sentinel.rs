@@ -571,7 +571,7 @@ impl World {
         }
     }
 
-    /// The preStop hook, and the shutdown.
+    /// The handover, and the shutdown.
     fn stop(&mut self, me: usize) {
         note(format_args!("{}: server {me} stops", self.now));
         let side = self.pods[me].side;

@@ -16,7 +16,8 @@ use super::users::Users;
 use super::{certificates, cluster, data, gate, passwords, sentinel, standby};
 use crate::environment::Role;
 use crate::log::Complaint;
-use crate::{Result, files, pins, status, volume};
+use crate::outcome::Result;
+use crate::{files, pins, status, volume};
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -92,7 +93,7 @@ async fn maintain(role: Role, local: &Local, keeps: Keeps) {
             .await),
         every(10, local, follow_secrets),
         every(60, local, async |_| {
-            pins::record(data::has_data(keeps));
+            pins::record(data::store::has_data(keeps));
             volume::record_usage()
         }),
     );

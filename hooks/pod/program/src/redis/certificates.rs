@@ -4,7 +4,8 @@ use std::path::PathBuf;
 
 use super::session::Session;
 use super::settings::Settings;
-use crate::{Result, files, log};
+use crate::outcome::Result;
+use crate::{files, log};
 
 /// The target of [`current`] when the server last read its certificate.
 const LOADED: &str = "/run/redis/certificate";

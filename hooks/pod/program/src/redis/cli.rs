@@ -9,7 +9,8 @@ use super::session::{AUTHORITIES, Replication, Session};
 use super::settings::Settings;
 use super::{image, passwords, standby};
 use crate::environment::Role;
-use crate::{Result, files, log, status};
+use crate::outcome::Result;
+use crate::{files, log, status};
 
 pub(crate) async fn open(role: Role, arguments: &[OsString]) -> Result {
     let rest = arguments.strip_prefix(&["--local".into()]);

@@ -8,7 +8,8 @@ use tokio::time::sleep;
 
 use super::session::{self, Call, Replication, Session};
 use super::settings::{CLOSED, NOBODY};
-use crate::{Result, log};
+use crate::log;
+use crate::outcome::Result;
 
 /// Longer than a server runs after its handover, in milliseconds.
 pub(super) const FOR_GOOD: &str = "3600000";

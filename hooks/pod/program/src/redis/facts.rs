@@ -4,7 +4,8 @@ use midships_pod_decisions::redis::history::{self, DataAtStart, History, Positio
 use midships_pod_decisions::redis::witness::Sighting;
 use serde::{Deserialize, Serialize};
 
-use crate::{Result, files, status};
+use crate::outcome::Result;
+use crate::{files, status};
 
 /// Pods of different chart versions read each other's facts, so fields can only be added.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]

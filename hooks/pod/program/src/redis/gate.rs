@@ -12,7 +12,8 @@ use super::passwords::digest;
 use super::session::Session;
 use super::settings::{Keeps, RUNNING, Settings};
 use super::users::Users;
-use crate::{Result, files, log};
+use crate::outcome::Result;
+use crate::{files, log};
 
 const USER: &str = "midships-restore";
 /// Exists while this volume has never served a client.

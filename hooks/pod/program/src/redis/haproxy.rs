@@ -6,7 +6,8 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 use super::passwords;
-use crate::{Result, environment, files, log};
+use crate::outcome::Result;
+use crate::{environment, files, log};
 
 const CONFIGURATION: &str = "/config/haproxy/haproxy.cfg";
 const LOGIN: &str = "/run/haproxy/login";

@@ -2,7 +2,8 @@
 
 use std::process::Command;
 
-use crate::{Result, files};
+use crate::files;
+use crate::outcome::Result;
 
 pub(super) const MODULES: &str = "/usr/local/lib/redis/modules";
 

@@ -15,8 +15,9 @@ use super::session::{self, Local, Replication, Session};
 use super::settings::{CLOSED, Keeps, Settings, listed};
 use super::{shards, standby};
 use crate::environment::{self, Role, split_ordinal};
+use crate::outcome::Result;
 use crate::status::{self, Told};
-use crate::{Result, files};
+use crate::{files, log};
 
 const PERIOD: Duration = Duration::from_secs(history::PERIOD);
 
@@ -171,6 +172,12 @@ impl Keeper {
             }
             outcome = outcome.and(standby::record_fence(min_replicas.parse()?));
         }
+        // `doctor` reads reason codes in the log, because the Event of an HTTP probe has no reason.
+        if let Some(coded) =
+            unready.filter(|it| it.starts_with('[') && self.unready.as_deref() != Some(it))
+        {
+            log::say(coded);
+        }
         self.unready = unready.map(str::to_owned);
         outcome
     }
@@ -303,7 +310,7 @@ impl Keeper {
                     ..end
                 }))
             }
-            Keeps::Snapshots => match data::snapshot_header() {
+            Keeps::Snapshots => match data::store::snapshot_header() {
                 Some(header)
                     if number("rdb_changes_since_last_save") == 0
                         && ["master_replid", "master_replid2"]

@@ -23,8 +23,8 @@ mod standby;
 mod start;
 mod users;
 
-use crate::Result;
 use crate::environment::Role;
+use crate::outcome::Result;
 
 /// Waits until the container's server may start, and returns its command.
 pub(crate) async fn prepare(role: Role) -> Result<Vec<String>> {

@@ -3,7 +3,8 @@
 use midships_client_redis::ClusterNodes;
 
 use super::session::Session;
-use crate::{Result, files, log};
+use crate::outcome::Result;
+use crate::{files, log};
 
 pub(super) const FILE: &str = "nodes.conf";
 /// Its last complete version.

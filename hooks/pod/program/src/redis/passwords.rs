@@ -4,7 +4,8 @@ use ring::digest;
 
 use super::image::Version;
 use super::settings::Settings;
-use crate::{Result, files, log, status};
+use crate::outcome::Result;
+use crate::{files, log, status};
 
 const SECRET: &str = "/config/password/password";
 const PREVIOUS: &str = "/config/password/previous-password";
@@ -13,6 +14,8 @@ const USED: &str = "/run/redis/password";
 /// A digest of the Secret at that start.
 const USED_SECRET: &str = "/run/redis/secret";
 const EXPORTER: &str = "/run/redis/exporter.json";
+/// The setting with the password that a replica sends. Valkey saves it under the first name.
+const SENT: [&str; 2] = ["primaryauth", "masterauth"];
 
 pub(super) fn digest(bytes: &[u8]) -> String {
     hex::encode(digest::digest(&digest::SHA256, bytes))
@@ -64,15 +67,31 @@ pub(super) fn candidates() -> Vec<String> {
         .filter_map(read)
         .collect();
     // While authentication is being turned on, this pod has no Secret yet, but a hook Job has already configured the server.
-    if let Some(quoted) = Settings::running().value("masterauth") {
-        let parts: Vec<_> = quoted
-            .split("\\\\")
-            .map(|part| part.replace("\\\"", "\""))
-            .collect();
-        passwords.push(parts.join("\\"));
-    }
+    let running = Settings::running();
+    let saved = SENT.into_iter().find_map(|name| running.value(name));
+    passwords.extend(saved.and_then(unescape));
     passwords.dedup();
     passwords
+}
+
+/// Reverses the escapes of `CONFIG REWRITE`, which writes each byte outside ASCII in hexadecimal.
+fn unescape(saved: &str) -> Option<String> {
+    let (mut source, mut bytes) = (saved.bytes(), Vec::new());
+    while let Some(byte) = source.next() {
+        if byte != b'\\' {
+            bytes.push(byte);
+            continue;
+        }
+        bytes.push(match source.next()? {
+            b'x' => hex::decode([source.next()?, source.next()?]).ok()?.pop()?,
+            b'a' => 7,
+            b'b' => 8,
+            b't' => b'\t',
+            b'r' => b'\r',
+            other => other,
+        });
+    }
+    String::from_utf8(bytes).ok()
 }
 
 pub(super) fn quote(password: &str) -> String {
@@ -106,8 +125,10 @@ impl Secret {
     /// The lines by which a server accepts a second password. The last container's lines hold for as long as the Secret is the one that
     /// it began with, because a hook Job sets new passwords long before they reach the pod's files.
     pub(super) fn further_lines(&self, last: &Settings, version: &Version) -> String {
-        let is_kept =
-            |line: &&str| line.starts_with("user default ") || line.starts_with("masterauth ");
+        let is_kept = |line: &&str| {
+            let name = line.split(' ').next().unwrap_or_default();
+            line.starts_with("user default ") || SENT.contains(&name)
+        };
         let kept: String = last.0.split_inclusive('\n').filter(is_kept).collect();
         match (&self.password, read(PREVIOUS)) {
             _ if !kept.is_empty() && files::read(USED_SECRET) == self.digest => kept,

@@ -10,7 +10,8 @@ use super::image;
 use super::session::Session;
 use super::settings::Settings;
 use crate::environment::variable;
-use crate::{Result, files, log};
+use crate::outcome::Result;
+use crate::{files, log};
 
 /// The exit status of a refusal, as that of the other Jobs.
 const REFUSED: u8 = 10;

@@ -12,7 +12,8 @@ use ring::digest;
 use super::session::{self, Call, Session};
 use super::settings::{Settings, listed};
 use crate::environment::{self, split_ordinal, variable};
-use crate::{Result, files};
+use crate::files;
+use crate::outcome::Result;
 
 /// Since 6.2, pods are known by their names. Older Sentinels take only addresses, so each pod then has a Service of its own.
 pub(super) fn announces_names() -> bool {
@@ -138,6 +139,13 @@ impl View {
 
     pub(super) fn is_failing_over(&self) -> bool {
         self.has_flag("failover_in_progress")
+    }
+
+    /// Whether a failover has chosen a replica. Attempts that find none repeat for as long as the master is down.
+    fn is_promoting(&self) -> bool {
+        self.fields
+            .text("failover-state")
+            .is_some_and(|state| !["none", "wait_start", "select_slave"].contains(&state))
     }
 
     /// Whether the master responds, and no other server is taking its place.
@@ -271,7 +279,7 @@ impl Release {
     pub(super) fn reports(&self) -> Vec<Option<SentinelReport>> {
         let report = |view: &View| SentinelReport {
             named: self.named_by(view),
-            expects_master: view.sees_master() || view.is_failing_over(),
+            expects_master: view.sees_master() || view.is_promoting(),
             seen: None,
         };
         self.views

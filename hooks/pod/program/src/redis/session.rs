@@ -15,7 +15,8 @@ use rustls::pki_types::pem::PemObject;
 
 use super::passwords;
 use super::settings::Settings;
-use crate::{Result, files, status};
+use crate::outcome::Result;
+use crate::{files, status};
 
 pub(super) const AUTHORITIES: &str = "/config/tls/ca.crt";
 

@@ -8,7 +8,8 @@ use super::image::Version;
 use super::session::Replication;
 use super::settings::{NOBODY, Settings};
 use crate::environment::PROGRAM;
-use crate::{Result, files, log};
+use crate::outcome::Result;
+use crate::{files, log};
 
 /// Names the primary whose data the volume holds. Only a sync from that address may replace the data.
 pub(super) const MARKER: &str = "midships-standby";
@@ -38,7 +39,7 @@ pub(super) fn upstream(last: &Settings) -> Option<String> {
     } else if declared.is_empty() {
         // The source may still accept writes, so only the hook Job promotes this copy.
         Some(recorded).filter(|it| !it.is_empty() && files::exists(TAKEOVER))
-    } else if recorded != declared && data::scan().has_data() {
+    } else if recorded != declared && data::store::scan().has_data() {
         log::say(
             "this volume has data that may not be on the primary; the next helm upgrade decides whether to replace it",
         );

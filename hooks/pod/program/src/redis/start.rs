@@ -8,13 +8,14 @@ use super::settings::{Keeps, RUNNING, Settings};
 use super::users::Users;
 use super::{cluster, data, facts, gate, nodes_file, sentinel, standby};
 use crate::environment::{self, Role, variable};
-use crate::{Result, absence, files, log, pins, status, volume};
+use crate::outcome::Result;
+use crate::{absence, files, log, pins, status, volume};
 
 /// Exists if this pod has waited for a value of `version`. It may have been created with another one.
 const AWAITED_VERSION: &str = "/run/redis/awaited-version";
 
 async fn await_pins(keeps: Keeps, version: &Version) -> Result {
-    if data::has_data(keeps) {
+    if data::store::has_data(keeps) {
         if pins::read()
             .contradictions()
             .iter()
@@ -39,7 +40,7 @@ async fn await_pins(keeps: Keeps, version: &Version) -> Result {
     };
     status::await_no_fault(async || has_other_image().filter(|_| files::exists(AWAITED_VERSION)))
         .await;
-    pins::record(data::has_data(keeps));
+    pins::record(data::store::has_data(keeps));
     Ok(())
 }
 
@@ -88,7 +89,7 @@ pub(super) async fn prepare(role: Role) -> Result<Vec<String>> {
             keeps = Keeps::Snapshots;
         }
     }
-    data::await_complete(keeps).await?;
+    data::start::await_complete(keeps).await?;
     if role != Role::Cluster {
         upstream = standby::upstream(&last);
     }
@@ -116,13 +117,13 @@ pub(super) async fn prepare(role: Role) -> Result<Vec<String>> {
         .filter(|time| *time > 0 && keeps != Keeps::Nothing);
     let history = match role {
         Role::Standalone => History::default(),
-        _ => facts::record_start(data::at_start(keeps), role == Role::Cluster)?,
+        _ => facts::record_start(data::store::at_start(keeps), role == Role::Cluster)?,
     };
     if keeps != Keeps::Nothing {
-        data::prepare(keeps, &declared, &version).await?;
+        data::start::prepare(keeps, &declared, &version).await?;
     } else if !is_promoted {
         // A promoted standby restarts with the data that it has just saved.
-        data::empty_cache()?;
+        data::start::empty_cache()?;
     }
 
     match role {

@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 use super::passwords::{digest, trimmed};
 use super::session::Session;
 use super::settings::Settings;
-use crate::{Result, files, log};
+use crate::outcome::Result;
+use crate::{files, log};
 
 const STATE: &str = "/run/redis/users";
 pub(super) const DIRECTORY: &str = "/config/users";

@@ -14,7 +14,8 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep_until};
 
 use crate::environment::Role;
-use crate::{Result, files, status};
+use crate::outcome::Result;
+use crate::{files, status};
 
 /// The exit status of a container that is stopped before its server has started.
 const TERMINATED: u8 = 143;

@@ -7,7 +7,8 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use crate::environment::{Role, variable};
-use crate::{Result, files};
+use crate::files;
+use crate::outcome::Result;
 
 const FILE: &str = "logs/server.log";
 /// A longer line is cut off in the file.

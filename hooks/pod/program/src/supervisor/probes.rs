@@ -10,7 +10,8 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
-use crate::{Result, files, status};
+use crate::outcome::Result;
+use crate::{files, status};
 
 static HAS_SERVER: AtomicBool = AtomicBool::new(false);
 /// Callers must not use up the container's memory.

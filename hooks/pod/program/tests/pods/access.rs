@@ -39,6 +39,28 @@ fn a_server_takes_the_previous_password_if_its_version_can() {
 }
 
 #[test]
+fn a_restart_keeps_the_saved_password_for_the_master_under_either_name() {
+    for name in ["masterauth", "primaryauth"] {
+        let mut pod = Pod::of_version("standalone", "9.1.0", NONE);
+        pod.put(PASSWORD, "hunter2-old");
+        pod.prepare().unwrap();
+        let saved = format!("{name} \"hunter2-new\"\n");
+        pod.put(RUNNING, &saved);
+        assert!(pod.prepare().unwrap().ends_with(&saved), "{name}");
+    }
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn a_pod_without_a_secret_uses_the_password_that_a_hook_job_has_saved() {
+    let mut pod = Pod::new("standalone", NONE);
+    pod.start();
+    let job = format!("CONFIG SET masterauth '{ODD}' requirepass '{ODD}'\nCONFIG REWRITE");
+    assert_eq!(pod.ask(&job), "OK");
+    assert_eq!(pod.exec("cli PING"), (0, "PONG\n".to_owned()));
+}
+
+#[test]
 fn an_unusable_password_is_refused() {
     for (password, fault) in [
         ("", "empty"),

@@ -7,12 +7,13 @@ use futures::StreamExt;
 use midships_client_redis::NodeId;
 
 use super::site;
+use crate::outcome::Result;
 use crate::redis::facts::Facts;
 use crate::redis::keeper::Keeper;
 use crate::redis::session::{Local, Replication, Session};
 use crate::redis::settings::Settings;
 use crate::redis::{departure, nodes_file, shards};
-use crate::{Result, files, log, status};
+use crate::{files, log, status};
 
 /// Longer than a server gives a manual failover.
 const ATTEMPT: Duration = Duration::from_secs(6);

@@ -10,9 +10,10 @@ use futures::StreamExt;
 use midships_client_redis::{ClusterBusLinkState, ClusterNodes, Node, NodeId};
 
 use super::start::UNCONFIRMED_REPLICAS;
+use crate::outcome::Result;
 use crate::redis::session::{self, Local, Session};
 use crate::redis::shards::{self, UNCONFIRMED};
-use crate::{Result, files, log};
+use crate::{files, log};
 
 /// How many pods are asked at once.
 const AT_ONCE: usize = 16;

@@ -10,10 +10,11 @@ use midships_pod_decisions::redis::shard::is_newer;
 use tokio::time::sleep;
 
 use super::returning::Replica;
+use crate::outcome::Result;
 use crate::redis::facts::Facts;
 use crate::redis::session::{Local, Replication};
 use crate::redis::shards;
-use crate::{Result, environment, files, log};
+use crate::{environment, files, log};
 
 /// The master and its slots as of this replica's start, until the replica is in sync.
 pub(super) const FOLLOWED: &str = "/run/redis/followed";

@@ -8,12 +8,13 @@ use midships_client_redis::{CallError, ClusterNodes, Node, Role};
 use midships_pod_decisions::redis::history::{Age, History};
 use midships_pod_decisions::redis::shard::{Peer, ShardStart, ShardSurvey, Verdict};
 
+use crate::outcome::Result;
 use crate::redis::facts::Facts;
 use crate::redis::session::{Call, Replication};
 use crate::redis::settings::{Keeps, Settings};
 use crate::redis::{nodes_file, shards};
 use crate::status::{self, Told};
-use crate::{Result, absence, files, log};
+use crate::{absence, files, log};
 
 /// The time between two failover attempts.
 const ATTEMPT: Duration = Duration::from_secs(6);

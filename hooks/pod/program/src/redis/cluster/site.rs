@@ -8,10 +8,11 @@ use std::time::Duration;
 use midships_pod_decisions::redis::files::SNAPSHOT;
 use midships_pod_decisions::redis::history;
 
+use crate::outcome::Result;
 use crate::redis::settings::{Keeps, RUNNING, Settings};
 use crate::redis::standby::MARKER;
 use crate::redis::{data, nodes_file};
-use crate::{Result, environment, files, log};
+use crate::{environment, files, log};
 
 /// Its time is when the server last responded.
 pub(super) const ANSWERED: &str = "/run/redis/answered";
@@ -42,7 +43,7 @@ pub(in crate::redis) fn take_role(last: &Settings) -> Result<bool> {
             log::say("starting as a standby");
             // The RDB file of the shutdown has every write, so the AOF needs no conversion.
             if files::modified(SNAPSHOT) > files::modified(RUNNING) {
-                data::remove_aof()?;
+                data::store::remove_aof()?;
             }
             files::mark(MARKER)?;
             files::remove(nodes_file::FORGOTTEN)?;
@@ -50,7 +51,7 @@ pub(in crate::redis) fn take_role(last: &Settings) -> Result<bool> {
         Some("promote") => log::say("starting as a master of the promoted cluster"),
         Some("join") => {
             log::say("deleting the data of the standby, to replicate from the promoted master");
-            data::remove_all()?;
+            data::store::remove_all()?;
         }
         _ => {
             let has_nodes = [nodes_file::FILE, nodes_file::COPY]
@@ -59,7 +60,7 @@ pub(in crate::redis) fn take_role(last: &Settings) -> Result<bool> {
             if files::exists("/config/server/standby")
                 && last.0.is_empty()
                 && !has_nodes
-                && !data::has_data(Keeps::Snapshots)
+                && !data::store::has_data(Keeps::Snapshots)
             {
                 files::mark(MARKER)?;
             }

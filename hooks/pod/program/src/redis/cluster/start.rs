@@ -5,10 +5,11 @@ use midships_pod_decisions::redis::history;
 
 use super::{reclaim, returning};
 use crate::environment::{self, split_ordinal, variable};
+use crate::outcome::Result;
 use crate::redis::facts::Facts;
 use crate::redis::settings::{Keeps, Settings};
 use crate::redis::{data, nodes_file, shards};
-use crate::{Result, files, log};
+use crate::{files, log};
 
 const DOMAIN: &str = "midships-domain";
 
@@ -23,7 +24,7 @@ pub(in crate::redis) fn forget_outdated() -> Result {
             "this server was removed from the cluster; deleting its replicated data and starting as a new node",
         );
         nodes_file::remove()?;
-        data::remove_all()?;
+        data::store::remove_all()?;
         [history::FILE, nodes_file::FORGOTTEN]
             .into_iter()
             .try_for_each(files::remove)?;

@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use midships_client_redis::{Health, NodeId, Slots};
 
 use super::site;
+use crate::files;
+use crate::outcome::Result;
 use crate::redis::image::Version;
 use crate::redis::session::{Replication, Session};
 use crate::redis::settings::Settings;
 use crate::redis::{nodes_file, shards};
-use crate::{Result, files};
 
 pub(in crate::redis) struct NodeUpkeep {
     /// Before Redis 8.10, the time series module learns of other shards only by a command. Without it, queries across keys silently

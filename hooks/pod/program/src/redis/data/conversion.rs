@@ -7,10 +7,11 @@ use std::time::Duration;
 use midships_pod_decisions::redis::files::SNAPSHOT;
 use tokio::process::{Child, Command};
 
+use crate::outcome::Result;
 use crate::redis::image;
 use crate::redis::session::Session;
 use crate::redis::settings::{NOBODY, Settings};
-use crate::{Result, files, log};
+use crate::{files, log};
 
 /// It replaces the real file only after it has been verified.
 const CONVERTED: &str = "midships-converted.rdb";
@@ -20,7 +21,7 @@ const ROLL_BACK: &str = "roll back the last change of values";
 
 /// The number of databases needed to replay an AOF that has no record of it.
 pub(super) fn databases_in_aof() -> Result<u64> {
-    let (manifest, mut highest, mut line) = (super::scan().manifest(), 0, Vec::new());
+    let (manifest, mut highest, mut line) = (super::store::scan().manifest(), 0, Vec::new());
     for name in manifest
         .files()
         .into_iter()
@@ -152,5 +153,5 @@ pub(super) async fn aof_to_snapshot(settings: &Settings, databases: u64, needed:
         .await
         .inspect_err(|_| drop(files::remove(CONVERTED)))?;
     files::rename(CONVERTED, SNAPSHOT)?;
-    super::remove_aof()
+    super::store::remove_aof()
 }

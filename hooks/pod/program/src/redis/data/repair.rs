@@ -7,15 +7,16 @@ use midships_pod_decisions::redis::files::STARTING;
 use midships_pod_decisions::redis::torn_write::{InvalidEnd, Objection};
 
 use crate::environment::{self, PROGRAM};
+use crate::outcome::Result;
 use crate::redis::image;
-use crate::{Result, files, log, status, volume};
+use crate::{files, log, status, volume};
 
 const MOST_COPIES: u32 = 20;
 
 /// Runs the image's checker. Returns `None` for a valid file, and otherwise how many bytes are valid, if it says so.
 fn check(file: &str) -> Result<Option<Vec<u64>>> {
     // Valkey's checker does not know the snapshots of Valkey 9.
-    if super::start_of(file, 6) == b"VALKEY" {
+    if super::store::start_of(file, 6) == b"VALKEY" {
         return Ok(None);
     }
     let (is_valid, report) = image::run("check-aof", &[&files::spelled(file)], "")?;
@@ -52,7 +53,7 @@ fn cut(file: &str, copy: &str) -> Result {
 pub(crate) fn truncate(path: &str) -> Result {
     let file = path.strip_prefix("/data/").unwrap_or(path);
     if !files::exists(STARTING)
-        || !super::scan().manifest().files().contains(&file)
+        || !super::store::scan().manifest().files().contains(&file)
         || check(file)?.is_none()
     {
         return Err(format!("{path} is not a damaged file of the AOF that keeps the server from starting, so nothing was changed").into());
@@ -130,7 +131,7 @@ async fn repair(file: &str, is_last: bool, recorded: u64) -> Result {
 
 /// Checks the files that hold commands, if the last start failed.
 pub(super) async fn after_failed_start() -> Result {
-    let found = super::scan();
+    let found = super::store::scan();
     let manifest = found.manifest();
     let all = manifest.files();
     let checked = &all[all.len() - manifest.increments.len().max(1)..];

@@ -5,9 +5,10 @@ use midships_pod_decisions::redis::files::{
 };
 use midships_pod_decisions::redis::history::{self, History};
 
+use crate::outcome::Result;
 use crate::redis::nodes_file;
 use crate::redis::session::Session;
-use crate::{Result, files, log, volume};
+use crate::{files, log, volume};
 
 pub(crate) async fn run(arguments: &[&str]) -> Result {
     let prefers_aof = match arguments {
@@ -26,7 +27,7 @@ pub(crate) async fn run(arguments: &[&str]) -> Result {
     if nodes_file::is_lost() {
         return nodes_file::restore();
     }
-    let found = super::scan();
+    let found = super::store::scan();
     if found.damage().is_none() {
         log::say("no file is missing, so nothing was changed");
         return Ok(());

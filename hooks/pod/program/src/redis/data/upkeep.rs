@@ -5,9 +5,10 @@ use std::time::{Duration, Instant};
 use midships_client_redis::InfoFields;
 use midships_pod_decisions::redis::files::{HAD_AOF, HAD_RDB, SNAPSHOT};
 
+use crate::files;
+use crate::outcome::Result;
 use crate::redis::session::Session;
 use crate::redis::settings::Keeps;
-use crate::{Result, files};
 
 const MINUTE: Duration = Duration::from_mins(1);
 
@@ -39,7 +40,7 @@ impl FileUpkeep {
             Keeps::Snapshots => {
                 files::mark(HAD_RDB)?;
                 // An older chart does not remove this marker when it converts the AOF.
-                if !super::scan().has_aof() {
+                if !super::store::scan().has_aof() {
                     files::remove(HAD_AOF)?;
                 }
                 None
@@ -71,7 +72,7 @@ impl FileUpkeep {
 
 /// Records the size of the AOF, and returns whether its files have all that the server has written to them.
 fn record_aof(info: &InfoFields) -> Result<bool> {
-    let found = super::scan();
+    let found = super::store::scan();
     let manifest = found.manifest();
     let (last, has_base) = (
         manifest.last(),
@@ -83,7 +84,7 @@ fn record_aof(info: &InfoFields) -> Result<bool> {
     if found.damage().is_some() || !has_base || !found.has(last) {
         return Ok(false);
     }
-    super::mark_files(&found)?;
+    super::store::mark_files(&found)?;
     if found.size(last) == found.recorded_size(last) {
         return Ok(true);
     }

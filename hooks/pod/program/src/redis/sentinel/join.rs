@@ -13,13 +13,14 @@ use tokio::time::sleep;
 use super::survey::{self, BEFORE_TIME, BLANK_ORDINALS};
 use crate::environment::variable;
 use crate::log::{self, Complaint};
+use crate::outcome::Result;
 use crate::redis::image::{self, Version};
 use crate::redis::keeper::Keeper;
 use crate::redis::sentinels::{self, Addresses, Release};
 use crate::redis::session::{Local, Replication, Session};
 use crate::redis::settings::{CLOSED, Keeps, NOBODY, Settings};
 use crate::redis::standby;
-use crate::{Result, absence, files, pins, status};
+use crate::{absence, files, pins, status};
 
 const SECOND: Duration = Duration::from_secs(1);
 /// How often a replica with a link checks that the Sentinels name its master.
@@ -230,9 +231,9 @@ impl Joiner<'_> {
             .masterless_since
             .map_or(0, |since| since.elapsed().as_secs());
         let decision = survey.decide();
-        if self.masterless_since.is_none()
-            || (decision == Decision::Wait && survey.newest() != survey.me)
-        {
+        // Consent outlasts a moment without a majority of the Sentinels.
+        let has_master = self.masterless_since.is_none() && survey.sentinels.has_quorum();
+        if has_master || (decision == Decision::Wait && survey.newest() != survey.me) {
             absence::end()?;
         }
         match decision {

@@ -7,13 +7,14 @@ use midships_pod_decisions::redis::election::{Role, Sentinels};
 use tokio::time::sleep;
 
 use super::survey;
+use crate::log;
+use crate::outcome::Result;
 use crate::redis::departure::{self, FOR_GOOD};
 use crate::redis::keeper::Keeper;
 use crate::redis::sentinels::{self, Addresses, Release, View, master_name};
 use crate::redis::session::{self, Local, Replication, Session};
 use crate::redis::settings::Settings;
 use crate::redis::standby;
-use crate::{Result, log};
 
 const POLL: Duration = Duration::from_millis(50);
 /// The longest wait for each step of the Sentinels.

@@ -6,13 +6,14 @@ use midships_pod_decisions::redis::history::Age;
 use midships_pod_decisions::redis::witness::{self, Sighting};
 
 use crate::environment::{self, variable};
+use crate::outcome::Result;
 use crate::redis::facts::Facts;
 use crate::redis::image::{self, Version};
 use crate::redis::passwords::{Secret, quote};
 use crate::redis::sentinels::{self, Addresses, Release, announces_names, master_name};
 use crate::redis::settings::Settings;
 use crate::redis::users::{self, Users};
-use crate::{Result, files, status, volume};
+use crate::{files, status, volume};
 
 const CONFIGURATION: &str = "sentinel.conf";
 /// The address of each server pod at the last start.

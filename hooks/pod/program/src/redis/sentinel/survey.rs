@@ -176,7 +176,7 @@ pub(super) async fn reports(release: &Release) -> Vec<Option<SentinelReport>> {
         .map(async |(pod, report)| {
             let (report, told) = (
                 report?,
-                status::ask::<Facts>(&sentinels::pod_host(pod)).await,
+                status::ask_sentinel::<Facts>(&sentinels::pod_host(pod)).await,
             );
             Some(SentinelReport {
                 seen: told.facts().and_then(|facts| facts.sighting),

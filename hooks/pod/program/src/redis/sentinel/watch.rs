@@ -11,14 +11,15 @@ use midships_pod_decisions::redis::witness::{self, MasterProgress, Sighting, Wit
 
 use super::survey;
 use crate::environment::{self, split_ordinal};
+use crate::files;
 use crate::log::{self, Complaint};
+use crate::outcome::Result;
 use crate::redis::certificates;
 use crate::redis::facts::Facts;
 use crate::redis::sentinels::{self, Addresses, Release, View, announces_names, master_name};
 use crate::redis::session::{self, Local, Session};
 use crate::redis::standby;
 use crate::status::{self, Told};
-use crate::{Result, files};
 
 const ROUND: Duration = Duration::from_secs(5);
 /// While all is well, only every so many rounds ask the other Sentinels.

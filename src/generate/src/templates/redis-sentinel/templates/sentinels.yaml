@@ -42,7 +42,7 @@
 << environment() >>
           ports:
 << sentinel_ports(12, of_service=false) >>
-<< status_port(12, of_service=false) >>
+<< status_port(12, of_service=false, role="sentinel") >>
 << probes("sentinels", 2, 60, 3, 5, 6) >>
           resources:
             {{- include "<< chart >>.resources" .Values.sentinels.resources | nindent 12 }}
@@ -136,7 +136,7 @@ spec:
     midships/component: sentinel
   ports:
 << sentinel_ports(4) >>
-<< status_port(4) >>
+<< status_port(4, role="sentinel") >>
 {{- range $number := until (int .Values.sentinels.count) }}
 ---
 # Before 6.2, its address is how others know the Sentinel: it outlives the pod.

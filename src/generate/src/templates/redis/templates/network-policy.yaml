@@ -1,4 +1,5 @@
 {{/* Who may connect: clients and the release's own pods to servers, and nobody to the pods of the hook program. */}}
+<% from "macros" import status_number %>
 <% from "shared/macros" import clients, console_peer, metadata %>
 <% macro ports_of_haproxy() %>
         - port: << port >>
@@ -15,7 +16,7 @@
         {{- end }}
 <%- endmacro %>
 <# The rule by which servers and Sentinels ask each other which copy of the data is the newest. #>
-<% macro status_peers() %>
+<% macro status_peers(role) %>
     - from:
         - podSelector:
             matchLabels:
@@ -23,7 +24,7 @@
             matchExpressions:
               - {key: midships/component, operator: In, values: [server, sentinel]}
       ports:
-        - port: {{ int .Values.statusPort }}
+        - port: {{ << status_number(role) >> }}
 <%- endmacro %>
 <% set full_name = '{{ include "' ~ chart ~ '.fullName" $ }}' %>
 {{- if .Values.networkPolicy.enabled }}
@@ -63,7 +64,7 @@ spec:
         - port: {{ int .Values.statusPort }}
 <% endif %>
 <% if isSentinel %>
-<< status_peers() >>
+<< status_peers("server") >>
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -88,7 +89,7 @@ spec:
       ports:
         - port: << sentinelPort >>
         - port: << sentinelTlsPort >>
-<< status_peers() >>
+<< status_peers("sentinel") >>
 <% endif %>
 <% if not isCluster %>
 {{- if .Values.haproxy.enabled }}
