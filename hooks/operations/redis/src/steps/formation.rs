@@ -95,8 +95,7 @@ pub(crate) fn met(landscape: &ClusterTopology<'_>, seen: &Observation) -> Verdic
         return Verdict::Fail(Problem {
             object: format!("pod {}", nowhere.server.pod),
             why: "the server does not report an IP address for CLUSTER MEET".to_owned(),
-            remedy: "restart the pod so that its start sets `cluster-announce-ip`"
-                .to_owned(),
+            remedy: "restart the pod so that its start sets `cluster-announce-ip`".to_owned(),
         });
     }
     // The server that knows the most nodes sends `CLUSTER MEET` to the others.
