@@ -173,8 +173,9 @@ class ChartRelease:
         """What the pods of hook Jobs that are still there have said since a moment."""
         said = []
         for pod in self.bed.api.list("pods", self.namespace, "job-name"):
-            if pod["status"].get("phase") != "Pending":
-                for line in self.bed.api.log(self.namespace, pod["metadata"]["name"], timestamps="true").splitlines():
+            for container in [] if pod["status"].get("phase") == "Pending" else pod["spec"]["containers"]:
+                log = self.bed.api.log(self.namespace, pod["metadata"]["name"], container=container["name"], timestamps="true")
+                for line in log.splitlines():
                     moment, _, text = line.partition(" ")
                     if datetime.fromisoformat(moment) > since:
                         said.append(text)
