@@ -193,15 +193,15 @@ def check_redis(release: RedisRelease, checkout: Path) -> None:
     """No write is lost while the upgrade, a rollback and a second upgrade exchange scripts and pod program. A third restarts nothing."""
     trial, filling = release.trial, install_filled(release, checkout.name)
     refuse_new_defaults(release)
+    load = RedisLoad(trial, release.target(), rate=1_000, keys=2_000)
     for change in (upgrade, roll_back, upgrade):
-        load = RedisLoad(trial, release.target(), rate=200, keys=2_000)
         change(release, restarts=True)
         load.go_on()
-        load.finish(failed=None, has_outages=True)
         expected = len(release.pods()) if change is roll_back else 0
         trial.equal(len(release.without_program()), expected, f"pods that run scripts after `{change.__name__}`")
         trial.equal({restarts for _, restarts in lives(release.pods()).values()}, {0}, "restarts of containers")
-        read_back(release, filling)
+        filling.check()
+    load.finish(failed=None, least_rate=500, has_outages=True)
     upgrade(release)
     trial.equal(trial.bed.api.get("configmaps", release.namespace, f"{release.full_name}-scripts"), None, "the ConfigMap of the scripts")
     release.renew("annotation", {"server": RESTART}, "server")
