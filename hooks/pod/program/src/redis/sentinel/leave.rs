@@ -1,5 +1,6 @@
 //! Hands over before a server stops. Whatever fails, the server stops, and the Sentinels replace it.
 
+use std::ops::RangeInclusive;
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
@@ -17,17 +18,22 @@ use crate::redis::settings::Settings;
 use crate::redis::standby;
 
 const POLL: Duration = Duration::from_millis(50);
+/// How many milliseconds after the leader's last INFO of the replicas a failover begins.
+const MOMENT: RangeInclusive<u64> = 350..=600;
 /// The longest wait for each step of the Sentinels.
 const STEP: Duration = Duration::from_secs(15);
 
 pub(in crate::redis) async fn run(local: &Local, keeper: &mut Keeper) -> Result {
     let (server, info) = local.get_patiently().await?;
     if info.is_master() {
-        match hand_over(&server, local, keeper).await {
-            Ok(true) => return Ok(()),
-            outcome => log::Complaint::default().note(outcome.map(drop)),
+        match hand_over(&server).await {
+            Ok(Handover::Demoted) => {}
+            Ok(Handover::HoldsClients) => return Ok(()),
+            outcome => {
+                log::Complaint::default().note(outcome.map(drop));
+                departure::end_writes(&local.get_patiently().await?.0).await?;
+            }
         }
-        departure::end_writes(&local.get_patiently().await?.0).await?;
     } else if info.is_linked() && standby::primary(&Settings::running()).is_none() {
         let caught_up = departure::catch_up(&server, &info).await;
         // The record needs the link, and the master's pause is short.
@@ -79,25 +85,19 @@ impl Leader {
         let began = Instant::now();
         while began.elapsed() < STEP {
             let ages = self.of_replicas("info-refresh").await?;
-            if !ages.is_empty()
-                && ages
-                    .iter()
-                    .all(|age| (200..=500).contains(age) || *age >= 11_000)
-            {
+            // A replica that has missed its turn is not waited for.
+            let awaited = || ages.iter().filter(|age| **age < 11_000);
+            if !ages.is_empty() && awaited().all(|age| MOMENT.contains(age)) {
                 break;
             }
-            if self
-                .session
-                .tell(&["SENTINEL", "DEBUG", "info-period", "100"])
-                .await
-                .is_ok()
-            {
+            let hurry = ["SENTINEL", "DEBUG", "info-period", "100"];
+            if awaited().any(|age| age > MOMENT.end()) && self.session.tell(&hurry).await.is_ok() {
                 sleep(POLL * 4).await;
                 self.session
                     .tell(&["SENTINEL", "DEBUG", "info-period", "10000"])
                     .await?;
             }
-            sleep(POLL * 2).await;
+            sleep(POLL / 2).await;
         }
         Ok(())
     }
@@ -123,8 +123,14 @@ impl Leader {
     }
 }
 
-/// Returns whether another server has become the master.
-async fn hand_over(server: &Session, local: &Local, keeper: &mut Keeper) -> Result<bool> {
+enum Handover {
+    None,
+    Demoted,
+    /// Another server is the master, but only this one's exit releases its clients.
+    HoldsClients,
+}
+
+async fn hand_over(server: &Session) -> Result<Handover> {
     let addresses = Addresses::default();
     let mut release = Release::look(&addresses).await;
     for _ in 0..2 {
@@ -143,20 +149,20 @@ async fn hand_over(server: &Session, local: &Local, keeper: &mut Keeper) -> Resu
     let Some((leader, _)) = leader
         .filter(|_| Sentinels(&reports).named().and_then(|it| it.member) == Some(release.me()))
     else {
-        return Ok(false);
+        return Ok(Handover::None);
     };
     let leader = Leader {
         session: sentinels::connect(leader).await?,
         name: master_name(),
     };
     if heirs(&release).await.is_empty() {
-        return Ok(false);
+        return Ok(Handover::None);
     }
     leader.await_moment().await?;
     // In a stop of the whole release, the replicas have begun to leave by now.
     let heirs = heirs(&release).await;
     if heirs.is_empty() {
-        return Ok(false);
+        return Ok(Handover::None);
     }
 
     // A replica with a ping that the new master lacks needs a full sync, and until then, the new master rejects writes.
@@ -171,7 +177,6 @@ async fn hand_over(server: &Session, local: &Local, keeper: &mut Keeper) -> Resu
             .await?;
     }
     if is_paused {
-        log::Complaint::default().note(keeper.round(local, true).await);
         // Redis checks min-replicas-to-write before a pause, so writes would fail as the replicas leave. A large value is on purpose.
         if server.setting("min-replicas-to-write").await?.len() < 6 {
             server.set("min-replicas-max-lag", "0").await?;
@@ -187,7 +192,7 @@ async fn hand_over(server: &Session, local: &Local, keeper: &mut Keeper) -> Resu
         {
             log::say(&format!("the master is {master} now"));
             if !is_paused || demote(server).await.is_err() {
-                return Ok(true);
+                return Ok(Handover::HoldsClients);
             }
             is_demoted = true;
         }
@@ -198,7 +203,11 @@ async fn hand_over(server: &Session, local: &Local, keeper: &mut Keeper) -> Resu
         }
         sleep(POLL / 5).await;
     }
-    Ok(is_demoted)
+    Ok(if is_demoted {
+        Handover::Demoted
+    } else {
+        Handover::None
+    })
 }
 
 /// The replicas that the Sentinels can promote.
