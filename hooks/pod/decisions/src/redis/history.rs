@@ -481,6 +481,14 @@ impl History {
                     });
                     history.find(header);
                 }
+                // A replica that was killed may have received writes after its last record, which its master has saved.
+                if history.was_master == Some(false) && time.is_some_and(|time| written < time) {
+                    let next = history.age.position.map(|it| Position {
+                        offset: it.offset + 1,
+                        ..it
+                    });
+                    history.unsaved = history.unsaved.or(next);
+                }
             }
         }
         history

@@ -141,7 +141,8 @@ async fn hand_over(server: &Session) -> Result<Handover> {
         }
     }
     let (reports, own) = (release.reports(), release.monitored_address(release.me())?);
-    let mut naming = release.sentinels.iter().zip(&release.views);
+    // The leader is the last to list the new master, and most clients ask the Sentinels in order.
+    let mut naming = release.sentinels.iter().zip(&release.views).rev();
     let leader = naming.find(|(_, view)| {
         view.as_ref()
             .is_some_and(|view| view.address.as_deref() == Some(own))
