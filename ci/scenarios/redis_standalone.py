@@ -83,7 +83,7 @@ def check_middle_refused(release: RedisRelease, pod: str) -> None:
     damaged = release.run(pod, digest)
     api.delete("pods", release.namespace, pod)
     log = [*release.bed.kubectl, "logs", "--namespace", release.namespace, pod]
-    advice = re.compile(r"valid writes follow.* -- (\S+ truncate-aof \S+)\. ")
+    advice = re.compile(r"valid writes follow.* -- (\S+ truncate-aof \S+)")
     remedy = until("the log tells what to do", lambda: advice.search(command_result(log).stdout), 120, every=1)
     trial.equal(release.run(pod, digest), damaged, "digest of the file while the start is refused")
     release.run(pod, remedy[1])

@@ -39,6 +39,14 @@ impl Wait {
     }
 }
 
+/// Fails with the pods that this one waits for, if there are any.
+pub(crate) fn require_none() -> Result {
+    match files::read(AWAITED).trim_end() {
+        "" => Ok(()),
+        pods => Err(format!("waiting for {pods}, which may have newer data; this pod's log has the command that gives them up").into()),
+    }
+}
+
 /// Ends the wait. Consent covers only one.
 pub(crate) fn end() -> Result {
     if files::exists(AWAITED) || files::exists(GIVEN_UP) {

@@ -115,12 +115,20 @@ pub(super) async fn prepare(role: Role) -> Result<Vec<String>> {
     let alive_at = facts::recorded_history()
         .map(|history| history.age.time)
         .filter(|time| *time > 0 && keeps != Keeps::Nothing);
-    let history = match role {
-        Role::Standalone => History::default(),
-        _ => facts::record_start(data::store::at_start(keeps), role == Role::Cluster)?,
+    let record = |data| match role {
+        Role::Standalone => Ok(History::default()),
+        _ => facts::record_start(data, role == Role::Cluster),
     };
+    let found = data::store::at_start(keeps);
+    let mut history = record(found)?;
     if keeps != Keeps::Nothing {
-        data::start::prepare(keeps, &declared, &version).await?;
+        data::start::repair(&declared, &version).await?;
+        // A truncated AOF must rank below the copies that still have its end.
+        let repaired = data::store::at_start(keeps);
+        if repaired != found {
+            history = record(repaired)?;
+        }
+        data::start::convert(keeps, &declared, &version).await?;
     } else if !is_promoted {
         // A promoted standby restarts with the data that it has just saved.
         data::start::empty_cache()?;

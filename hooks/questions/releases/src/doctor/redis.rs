@@ -381,11 +381,19 @@ fn replica(seen: &ReleaseSnapshot, server: &Server, found: &mut Diagnosis) {
         } else {
             FindingKind::ReplicationBroken
         };
-        found.add(
-            kind,
-            format!("pod {pod} has no link to {master}"),
-            seen.read_log("Its log gives the reason. If that is a password that was changed by hand, run `reconcile`.", pod),
-        );
+        // A pod starts with this address, until it knows its master.
+        let (evidence, advice) = if master == "127.0.0.1:1" {
+            (
+                format!("pod {pod} has not joined a master yet"),
+                "Its log names the pods that it waits for, after about a minute.",
+            )
+        } else {
+            (
+                format!("pod {pod} has no link to {master}"),
+                "Its log gives the reason. If that is a password that was changed by hand, run `reconcile`.",
+            )
+        };
+        found.add(kind, evidence, seen.read_log(advice, pod));
     } else if let Some(seconds) = server.heard_seconds.filter(|seconds| *seconds > limit) {
         let evidence = format!(
             "pod {pod} last acknowledged {seconds} s ago, and lacks {} bytes",

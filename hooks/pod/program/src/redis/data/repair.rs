@@ -3,7 +3,7 @@
 use std::fs::OpenOptions;
 use std::io::{Read, Seek, SeekFrom};
 
-use midships_pod_decisions::redis::files::STARTING;
+use midships_pod_decisions::redis::files::{HAD_AOF, STARTING};
 use midships_pod_decisions::redis::torn_write::{InvalidEnd, Objection};
 
 use crate::environment::{self, PROGRAM};
@@ -62,6 +62,14 @@ pub(crate) fn truncate(path: &str) -> Result {
         .filter(|copy| !files::exists(copy))
         .unwrap_or_else(|| files::name_aside(file));
     cut(file, &copy)?;
+    // The next start must not take the shorter file for new damage.
+    let found = super::store::scan();
+    if found.recorded_size(file) > 0 {
+        files::write(
+            HAD_AOF,
+            &format!("{file} {} {}\n", found.size(file), found.boot_id),
+        )?;
+    }
     log::say(&format!(
         "truncated /data/{file}; the original is saved as /data/{copy}"
     ));
@@ -76,8 +84,8 @@ async fn await_repair(file: &str, valid: u64, objection: Objection) {
     };
     let fault = format!(
         "[aof-corrupt /data/{file}] /data/{file} is corrupt at byte {valid} of {}, and {reason}. The file is unchanged and the server is not \
-         running. Restore the volume from a backup, or discard all writes from that byte on: kubectl exec {} -c server -- {PROGRAM} \
-         truncate-aof /data/{file}. The server starts as soon as the file is valid.",
+         running. It starts as soon as the file is valid. Restore the volume from a backup, or discard all writes from that byte on: \
+         kubectl exec {} -c server -- {PROGRAM} truncate-aof /data/{file}",
         files::size(file),
         environment::pod()
     );

@@ -8,7 +8,7 @@ use midships_pod_decisions::redis::history::{self, History};
 use crate::outcome::Result;
 use crate::redis::nodes_file;
 use crate::redis::session::Session;
-use crate::{files, log, volume};
+use crate::{files, log, status, volume};
 
 pub(crate) async fn run(arguments: &[&str]) -> Result {
     let prefers_aof = match arguments {
@@ -16,7 +16,7 @@ pub(crate) async fn run(arguments: &[&str]) -> Result {
         [source @ ("aof" | "rdb")] => Some(*source == "aof"),
         _ => return Err("the argument must be aof or rdb".into()),
     };
-    if Session::at_socket(crate::status::SOCKET, std::time::Duration::ZERO)
+    if Session::at_socket(status::SOCKET, std::time::Duration::ZERO)
         .await
         .is_ok()
     {
@@ -29,6 +29,11 @@ pub(crate) async fn run(arguments: &[&str]) -> Result {
     }
     let found = super::store::scan();
     if found.damage().is_none() {
+        if let Some(fault) =
+            Some(files::read(status::UNREADY)).filter(|it| it.starts_with("[aof-corrupt"))
+        {
+            return Err(format!("no file is missing, so nothing was changed. {fault}").into());
+        }
         log::say("no file is missing, so nothing was changed");
         return Ok(());
     }

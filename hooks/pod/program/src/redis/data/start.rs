@@ -105,14 +105,18 @@ pub(in crate::redis) fn empty_cache() -> Result {
         .try_for_each(files::remove)
 }
 
-/// Repairs the files, and converts them to the kind that the server will read.
-pub(in crate::redis) async fn prepare(
+/// Repairs the files, if this server can load them.
+pub(in crate::redis) async fn repair(settings: &Settings, version: &Version) -> Result {
+    refuse_newer_format(settings, version)?;
+    repair::after_failed_start().await
+}
+
+/// Converts the files to the kind that the server will read.
+pub(in crate::redis) async fn convert(
     keeps: Keeps,
     settings: &Settings,
     version: &Version,
 ) -> Result {
-    refuse_newer_format(settings, version)?;
-    repair::after_failed_start().await?;
     // A full volume must not keep the server from starting, here and below.
     drop(files::mark(STARTING));
     let databases = settings.number("databases").unwrap_or(16);
