@@ -177,6 +177,7 @@ export const ADVICE = [
   ["Do not restart it: recent data may exist only in memory. Its log gives the cause.", "请勿重启：最近的数据可能仅存在于内存中。原因见其日志。"],
   ["Its log gives the cause.", "原因见其日志。"],
   ["Restore a replica.", "恢复一个副本。"],
+  ["Its log names the pods that it waits for, after about a minute.", "约一分钟后，其日志会列出它所等待的 Pod。"],
   [
     "Its log gives the reason. If that is a password that was changed by hand, run `reconcile`.",
     "原因见其日志。如果是密码被手动修改，请运行 `reconcile`。",
