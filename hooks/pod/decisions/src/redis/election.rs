@@ -483,3 +483,82 @@ pub fn departure(offset: u64, paused_at: Option<u64>, seconds: u64) -> Departure
         Some(_) => Departure::Detach,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn member(role: Role, time: u64, offset: Option<u64>) -> Member {
+        let term = Term::default();
+        Member {
+            role,
+            age: Age {
+                time,
+                position: offset.map(|offset| Position { term, offset }),
+            },
+            led: None,
+            origin: Origin::default(),
+            has_lost_writes: false,
+            is_blank: false,
+        }
+    }
+
+    fn naming(member: Option<usize>, expects_master: bool) -> [Option<SentinelReport>; 3] {
+        [Some(SentinelReport {
+            named: Some(Named { member, epoch: 1 }),
+            expects_master,
+            seen: None,
+        }); 3]
+    }
+
+    fn survey<'a>(members: &'a [Member], reports: &'a [Option<SentinelReport>]) -> Survey<'a> {
+        Survey {
+            me: 0,
+            members,
+            sentinels: Sentinels(reports),
+            follows: None,
+            min_replicas: 0,
+            is_cache: false,
+            masterless: 0,
+            patience: 0,
+            given_up: &[],
+        }
+    }
+
+    #[test]
+    fn a_master_at_an_address_that_is_no_members_is_missing_only_if_none_responds() {
+        // The role of the other server, and whether the Sentinels reach their master.
+        for case @ (role, is_reached, is_masterless) in [
+            (Role::Master, false, false),
+            (Role::Silent, true, false),
+            (Role::Silent, false, true),
+        ] {
+            let members = [Role::Isolated, role].map(|role| member(role, 1000, None));
+            let reports = naming(None, is_reached);
+            assert_eq!(
+                survey(&members, &reports).is_masterless(),
+                is_masterless,
+                "{case:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn the_best_position_stands_in_for_the_last_master_against_a_copy_with_only_a_time() {
+        let present = member(Role::Isolated, 1000, Some(10));
+        // The last master, and the time of the copy without a position.
+        for case @ (master, time, newest) in [
+            (present, 1000 + TIME_SLACK, 1),
+            (present, 1001 + TIME_SLACK, 2),
+            (member(Role::Silent, 0, None), 1001, 2),
+        ] {
+            let members = [
+                master,
+                member(Role::Isolated, 1000, Some(20)),
+                member(Role::Isolated, time, None),
+            ];
+            let reports = naming(Some(0), false);
+            assert_eq!(survey(&members, &reports).newest(), newest, "{case:?}");
+        }
+    }
+}

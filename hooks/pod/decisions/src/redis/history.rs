@@ -530,6 +530,42 @@ mod tests {
     }
 
     #[test]
+    fn a_replica_lacks_writes_across_restarts_if_it_was_killed_after_its_snapshot() {
+        let (id, offset) = (7, 100);
+        let header = Some(SnapshotHeader { id, offset });
+        let observe = |history: History, time, standing| {
+            history.after(&Observation {
+                time,
+                id,
+                offset,
+                standing,
+                stored: Stored::Everything(None),
+            })
+        };
+        let restart = |history, written| {
+            History::at_start(Some(history), DataAtStart::Snapshot { written, header })
+        };
+        let lineage = Lineage {
+            id,
+            term: Term::default(),
+            is_confirmed: true,
+            leader: 0,
+        };
+        let recorded = observe(History::default(), 1000, Standing::Replica(Some(lineage)));
+        // A clean stop saves after the last record.
+        for (written, has_lost_writes) in [(999, true), (1000, false), (1001, false)] {
+            let first = restart(recorded, written);
+            // The server waits for a master, and saves the same data when it stops.
+            let second = restart(observe(first, 2000, Standing::Unlinked), 2001);
+            assert_eq!(
+                [first, second].map(|it| it.unsaved.is_some()),
+                [has_lost_writes; 2],
+                "{written}"
+            );
+        }
+    }
+
+    #[test]
     fn an_empty_or_damaged_record_is_unknown() {
         for text in ["", "\n", "\0\0\0", "-1\n", "soon\n"] {
             assert_eq!(History::parse(text), None, "{text:?}");

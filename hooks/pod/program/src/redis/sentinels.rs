@@ -359,3 +359,34 @@ pub(super) fn monitoring(master: &str, password: Option<&str>) -> Vec<Vec<String
     commands.extend(password.into_iter().flat_map(password_commands));
     commands
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failover_is_a_sign_of_a_master_only_once_it_has_chosen_a_replica() {
+        for (state, expects_master) in [
+            ("wait_start", false),
+            ("select_slave", false),
+            ("send_slaveof_noone", true),
+            ("wait_promotion", true),
+            ("reconf_slaves", true),
+        ] {
+            let flags = "s_down,o_down,master,failover_in_progress";
+            let view = View {
+                address: None,
+                fields: InfoFields::of(&format!("flags:{flags}\r\nfailover-state:{state}\r\n")),
+            };
+            let release = Release {
+                servers: Vec::new(),
+                server_addresses: Vec::new(),
+                aliases: BTreeMap::new(),
+                sentinels: Vec::new(),
+                views: vec![Some(view)],
+            };
+            let report = release.reports()[0].unwrap();
+            assert_eq!(report.expects_master, expects_master, "{state}");
+        }
+    }
+}

@@ -2,8 +2,8 @@
 
 use std::time::UNIX_EPOCH;
 
-use crate::fake::Fake;
-use crate::pod::{AOF, NONE, Pod, RDB, RUNNING, UNREADY, encoded, free_port, until};
+use crate::fake::{Fake, Fault};
+use crate::pod::{AOF, FACTS, NONE, Pod, RDB, RUNNING, UNREADY, encoded, free_port, until};
 use crate::{assert_has, assert_lacks, each};
 
 const OWN: &str = "1111111111111111111111111111111111111111";
@@ -239,6 +239,7 @@ fn a_master_with_an_old_volume_starts_without_a_silent_replica_only_by_exact_con
         pod.remove("data/midships-starting");
         pod.spawn("prepare");
         pod.await_log("[peers-awaited shop-1 shop-2]");
+        assert_has(&pod.exec("why-unready").1, "waiting for shop-1 shop-2,");
         for consent in ["shop-1 --accept-data-loss", "shop-1 shop-2"] {
             assert_eq!(pod.exec(&format!("start-without {consent}")).0, 1);
         }
@@ -358,6 +359,20 @@ fn a_replica_is_unready_only_while_its_master_has_more() {
 }
 
 #[test]
+fn a_replica_that_reports_itself_as_a_master_after_loading_has_no_term_and_is_not_ready() {
+    for (role, slots, is_master) in [("slave", "", false), ("master", "0-99", true)] {
+        let (mut pod, _) = faked(
+            &format!("role:master master_replid:{STRANGER}"),
+            &(myself(role, slots) + &other(NOWHERE, now())),
+        );
+        let is_ready = verdict(&mut pod).is_empty();
+        until(|| pod.has(FACTS));
+        let has_term = pod.history().lineage.is_some();
+        assert_eq!((is_ready, has_term), (is_master, is_master), "{role}");
+    }
+}
+
+#[test]
 fn a_server_is_not_ready_until_it_has_joined_the_cluster() {
     let other = other(NOWHERE, 1);
     for (nodes, state, awaits) in [
@@ -397,18 +412,29 @@ fn the_time_series_module_is_told_of_each_new_topology_before_8_10() {
 fn a_master_that_stops_has_the_replica_with_the_most_data_take_over() {
     let replicas = "slave0:ip=127.0.2.1,port=6379,state=online,offset=90,lag=0 slave1:ip=127.0.3.1,port=6379,state=online,offset=100,lag=1 \
                     slave2:ip=127.0.4.1,port=6379,state=wait_bgsave,offset=200,lag=0";
-    let (mut pod, server) = faked(
-        &format!("role:master {replicas}"),
-        &myself("master", "0-99"),
-    );
-    let peers = ["127.0.2.1", "127.0.3.1", "127.0.4.1"].map(|address| peer(address, pod.port, ""));
-    verdict(&mut pod);
-    pod.terminate();
-    until(|| peers.iter().any(|peer| peer.count("CLUSTER FAILOVER") > 0));
-    server.inform("role:slave");
-    assert_eq!(pod.await_exit(), 0);
-    assert_eq!(peers.map(|peer| peer.count("CLUSTER FAILOVER")), [0, 1, 0]);
-    assert_lacks(&pod.log(), "no replica took over");
+    each([None, Some(Fault::Slow), Some(Fault::Killed)], |fault| {
+        let (mut pod, server) = faked(
+            &format!("role:master {replicas}"),
+            &myself("master", "0-99"),
+        );
+        let peers =
+            ["127.0.2.1", "127.0.3.1", "127.0.4.1"].map(|address| peer(address, pod.port, ""));
+        pod.spawn("agent");
+        // The first round of the upkeep ends with this, and must not get the fault.
+        until(|| server.count("CLUSTER SAVECONFIG") > 0);
+        if let Some(fault) = fault {
+            server.fail_once("INFO replication", fault);
+        }
+        pod.terminate();
+        until(|| {
+            peers.iter().any(|peer| peer.count("CLUSTER FAILOVER") > 0)
+                || pod.exit_status().is_some()
+        });
+        server.inform("role:slave");
+        assert_eq!(pod.await_exit(), 0, "{fault:?}");
+        assert_eq!(peers.map(|peer| peer.count("CLUSTER FAILOVER")), [0, 1, 0]);
+        assert_lacks(&pod.log(), "no replica took over");
+    });
 }
 
 #[test]

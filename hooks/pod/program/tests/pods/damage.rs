@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 
+use midships_pod_decisions::redis::history::{self, AofEnd, Position};
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::pod::{AOF, BOTH, Pod, RDB, encoded, until};
+use crate::pod::{AOF, BOTH, Pod, RDB, UNREADY, encoded, until};
 use crate::{assert_has, each};
 
 const WRITE: &str = "INCRBY n 100\nRPUSH l a b c";
@@ -376,6 +377,47 @@ fn only_an_operator_cuts_off_damage_that_writes_follow() {
     assert_eq!(data_of(&pod), DATA);
     assert_eq!(pod.read(&format!("{last}.before")), damaged);
     assert_has(&pod.exec("salvage").1, "the server is running");
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn a_truncated_aof_ranks_by_what_remains_and_is_no_new_damage() {
+    let (file, write) = ("appendonlydir/a.incr.aof", encoded(&["SET a 1"]));
+    let damaged = format!("{write}*3\r\n$3\r\nSET\r\nXX{write}{write}");
+    let (size, kept) = (damaged.len() as u64, write.len() as u64);
+    let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap();
+    let mut recorded = history::History::parse("1000").unwrap();
+    recorded.aof = Some(AofEnd {
+        sequence: 1,
+        bytes: size,
+    });
+    recorded.age.position = Some(Position {
+        offset: 5000 + size,
+        ..Position::default()
+    });
+    each(["sentinel-server", "cluster"], |role| {
+        let mut pod = Pod::new(role, AOF);
+        pod.put(MANIFEST, "file a.incr.aof seq 1 type i\n");
+        pod.put(&format!("data/{file}"), &damaged);
+        pod.put("data/midships-has-aof", format!("{file} {size} {boot}"));
+        pod.put("data/midships-history", recorded.text(role == "cluster"));
+        pod.put("data/midships-starting", "");
+        let offset = |pod: &Pod| pod.history().age.position.unwrap().offset;
+        assert_has(&pod.prepare().unwrap_err(), "[aof-corrupt ");
+        assert_eq!(offset(&pod), 5000 + size);
+
+        until(|| pod.has(UNREADY));
+        let (command, (status, advice)) =
+            (format!("truncate-aof /data/{file}"), pod.exec("salvage"));
+        assert_eq!(status, 1, "{advice}");
+        assert_has(&advice, &command);
+        assert_eq!(pod.exec(&command).0, 0);
+        assert_eq!((pod.await_exit(), offset(&pod)), (0, 5000 + kept));
+
+        pod.recreate();
+        pod.prepare().unwrap();
+        assert_eq!(offset(&pod), 5000 + kept);
+    });
 }
 
 #[test]

@@ -7,8 +7,18 @@ use std::sync::{Arc, Mutex};
 
 use crate::pod::{Pod, SOCKET, receive, until};
 
+/// Why a command gets no reply.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Fault {
+    /// The server is in a slow command. It replies only once the client has given up and sent another.
+    Slow,
+    /// `CLIENT KILL` has closed the connection.
+    Killed,
+}
+
 #[derive(Default)]
 struct State {
+    fault: Option<(&'static str, Fault)>,
     replies: Vec<(String, String)>,
     received: Vec<String>,
 }
@@ -47,27 +57,39 @@ impl Fake {
             loop {
                 let (fake, mut stream) = (fake.clone(), BufReader::new(accept()));
                 std::thread::spawn(move || {
+                    let mut replies = String::new();
                     while let Some(words) = receive(&mut stream) {
-                        drop(
-                            stream
-                                .get_mut()
-                                .write_all(fake.respond(words.join(" ")).as_bytes()),
-                        );
+                        let (reply, fault) = fake.respond(words.join(" "));
+                        replies.push_str(&reply);
+                        match fault {
+                            Some(Fault::Slow) => continue,
+                            Some(Fault::Killed) => break,
+                            None => drop(stream.get_mut().write_all(replies.as_bytes())),
+                        }
+                        replies.clear();
                     }
                 });
             }
         });
     }
 
-    fn respond(&self, command: String) -> String {
+    fn respond(&self, command: String) -> (String, Option<Fault>) {
         let mut state = self.0.lock().unwrap();
         let known = state
             .replies
             .iter()
             .rfind(|(start, _)| command.starts_with(start));
         let reply = known.map_or("+OK\r\n".to_owned(), |(_, reply)| encode(reply));
+        let fault = state
+            .fault
+            .take_if(|(start, _)| command.starts_with(*start));
         state.received.push(command);
-        reply
+        (reply, fault.map(|(_, fault)| fault))
+    }
+
+    /// Sets what happens to the next command that begins so.
+    pub(crate) fn fail_once(&self, start: &'static str, fault: Fault) {
+        self.0.lock().unwrap().fault = Some((start, fault));
     }
 
     /// Sets the reply to the commands that begin so. Any other gets `OK`.

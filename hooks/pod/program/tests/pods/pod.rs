@@ -11,6 +11,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
+use midships_pod_decisions::redis::history::History;
 use rustix::process::{
     Pid, Signal, WaitId, WaitIdOptions, kill_process, kill_process_group, waitid,
 };
@@ -27,6 +28,7 @@ pub(crate) const SOCKET: &str = "run/redis/redis.sock";
 pub(crate) const PASSWORD: &str = "config/password/password";
 pub(crate) const PREVIOUS: &str = "config/password/previous-password";
 pub(crate) const UNREADY: &str = "run/redis/unready";
+pub(crate) const FACTS: &str = "run/redis/facts";
 const TERMINATION: &str = "dev/termination-log";
 
 /// Every password contains this, and every pod checks at its end that its log does not.
@@ -239,6 +241,12 @@ impl Pod {
         self.kill();
         self.remove("run/redis");
         fs::create_dir(self.path("run/redis")).unwrap();
+    }
+
+    /// The history that the pod tells its peers.
+    pub(crate) fn history(&self) -> History {
+        let mut facts: serde_json::Value = serde_json::from_str(&self.read(FACTS)).unwrap();
+        serde_json::from_value(facts["history"].take()).unwrap()
     }
 
     /// The output of the last container.

@@ -67,3 +67,12 @@ fn only_what_the_server_would_reject_is_refused() {
         assert_has(&output, finding);
     }
 }
+
+#[test]
+fn a_rollback_to_an_applied_revision_is_not_refused() {
+    let mut pod = Pod::new("standalone", "");
+    pod.set("MODULES", "loadmodule /absent/module.so");
+    assert_eq!(pod.exec("preflight").0, 10);
+    pod.put("config/applied/revision", "3");
+    assert_eq!(pod.exec("preflight"), (0, String::new()));
+}

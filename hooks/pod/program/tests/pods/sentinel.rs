@@ -6,7 +6,7 @@ use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
 
 use crate::access::{ODD, hash};
-use crate::fake::Fake;
+use crate::fake::{Fake, Fault};
 use crate::pod::{AOF, NONE, PASSWORD, PREVIOUS, Pod, converse, free_port, until};
 use crate::{assert_has, assert_lacks, each};
 
@@ -366,4 +366,33 @@ fn a_master_whose_replica_lags_or_that_cannot_pause_only_writes_rejects_them_bef
             );
         },
     );
+}
+
+#[test]
+fn a_master_that_misses_the_first_request_of_its_stop_still_ends_writes_and_awaits_its_replica() {
+    const QUESTION: &str = "INFO replication";
+    each([Fault::Slow, Fault::Killed], |fault| {
+        let (mut pod, server) = (Pod::new("sentinel-server", NONE), Fake::master());
+        let acknowledge = |offset: u64| {
+            let replica = format!("ip=127.0.2.1,port=6379,state=online,offset={offset},lag=0");
+            server.inform(&format!(
+                "role:master master_repl_offset:100 slave0:{replica}"
+            ));
+        };
+        lead(&mut pod);
+        acknowledge(90);
+        server.serve_in(&pod);
+        pod.spawn("agent");
+        pod.await_log("joined with role master");
+        server.fail_once(QUESTION, fault);
+        let before = server.count(QUESTION);
+        pod.terminate();
+        // Only the wait for the replica asks so often.
+        let has_waited = || server.count(QUESTION) > before + 7;
+        until(|| has_waited() || pod.exit_status().is_some());
+        assert!(has_waited(), "{fault:?}");
+        assert_eq!(server.count("CLIENT PAUSE 3600000 WRITE"), 1, "{fault:?}");
+        acknowledge(100);
+        assert_eq!(pod.await_exit(), 0);
+    });
 }

@@ -61,6 +61,17 @@ fn an_image_without_a_server_is_named_in_the_status() {
 }
 
 #[test]
+fn a_server_that_prints_no_product_name_is_valkey() {
+    let mut pod = Pod::new("standalone", AOF);
+    pod.remove("bin/redis-server");
+    pod.install("valkey-server", "echo Server v=7.2.12 sha=00000000:0");
+    // A pod that has waited for its version starts only with the image of that product and series.
+    pod.put("run/redis/awaited-version", "");
+    pod.put("config/server/pins", "version=\"Valkey 7.2\"\n");
+    pod.prepare().unwrap();
+}
+
+#[test]
 fn maxmemory_is_reduced_only_under_a_lowered_limit() {
     for (file, limit, expected) in [
         ("memory.max", "max", "1228mb"),

@@ -104,9 +104,11 @@ fn a_server_that_rejects_commands_is_alive() {
 
 #[test]
 #[ignore = "needs redis-server"]
-fn a_frozen_server_is_neither_alive_nor_ready() {
+fn a_frozen_server_is_neither_alive_nor_ready_and_recovers_even_at_its_client_limit() {
     let mut pod = Pod::new("standalone", NONE);
     pod.start();
+    let client = TcpStream::connect(("127.0.0.1", pod.port)).unwrap();
+    assert_eq!(converse(&client, "CONFIG SET maxclients 1").unwrap(), "OK");
     assert_eq!(pod.exec("why-unready"), (0, String::new()));
     let server = pod.child("redis-server").unwrap();
     kill_process(server, Signal::STOP).unwrap();
@@ -115,6 +117,9 @@ fn a_frozen_server_is_neither_alive_nor_ready() {
     assert!(!pod.passes_within("/alive", Duration::from_secs(3)));
     kill_process(server, Signal::CONT).unwrap();
     until(|| pod.passes("/alive") && pod.passes("/ready"));
+    // The agent notices this only if it has kept its connection.
+    converse(&client, "CONFIG SET min-replicas-to-write 900000").unwrap();
+    until(|| pod.has("data/midships-taken-over"));
 }
 
 #[test]
