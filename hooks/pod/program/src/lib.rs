@@ -62,7 +62,7 @@ async fn dispatch(arguments: &[std::ffi::OsString]) -> Result<u8> {
         ["cli", ..] => redis::cli::open(Role::of_container()?, &arguments[1..]).await?,
         ["inspect", ref question @ ..] => inspect::run(question)?,
         ["why-unready"] => {
-            status::require_ready().or_else(|reason| absence::require_none().and(Err(reason)))?
+            status::require_ready().or_else(|reason| absence::require_none().and(Err(reason)))?;
         }
         ["salvage", ref source @ ..] => redis::data::salvage::run(source).await?,
         ["truncate-aof", file] => redis::data::repair::truncate(file)?,
