@@ -11,7 +11,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::LogParams;
 
 use crate::client::{Client, TIMEOUT};
-use crate::fields::{condition, has_condition};
+use crate::fields::{condition, data_mount, has_condition};
 
 /// The maximum number of findings. The pods of a release usually fail for the same reason.
 const MAX_FINDINGS: usize = 3;
@@ -21,6 +21,9 @@ const MAX_MESSAGE_CHARS: usize = 400;
 
 /// The termination message of a container that the hook restarts on purpose.
 const ORDERED_RESTART: &str = "restarted by a midships Job";
+
+/// The reason of a finding about a start that waits for a person. Its container keeps running, so its status has no reason.
+pub const START_WAITS: &str = "StartWaits";
 
 const POD: &str = "Pod";
 const PVC: &str = "PersistentVolumeClaim";
@@ -106,6 +109,7 @@ impl PodStartProblem {
             "FailedMount" | "FailedAttachVolume" | "CreateContainerConfigError" => {
                 "check that the Secret, ConfigMap or volume exists and has the expected keys"
             }
+            START_WAITS => "run `doctor`, which prints the command or the value that ends the wait",
             "NodeNotReady" => "restore the node, or remove it from the cluster",
             "CrashLoopBackOff" if self.is_ordered_restart() => {
                 "wait: the kubelet delays each further restart, by up to five minutes"
@@ -280,6 +284,27 @@ fn pod_finding(pod: &core::Pod) -> Option<PodStartProblem> {
     Some(PodStartProblem::new(POD, name, reason, &message))
 }
 
+/// The finding in the last line of a container's log, if that says that the start waits for a person.
+fn waiting_start(pod: &str, container: &str, log: &str) -> Option<PodStartProblem> {
+    let line = log.lines().last()?;
+    let code = line.strip_prefix('[')?.split([' ', ']']).next()?;
+    let waits = [
+        "default-changed",
+        "data-damaged",
+        "metadata-damaged",
+        "aof-corrupt",
+    ]
+    .contains(&code);
+    waits.then(|| {
+        PodStartProblem::new(
+            POD,
+            pod,
+            START_WAITS,
+            &format!("{}: {line}", container_subject(container)),
+        )
+    })
+}
+
 /// The prefix of a message about a container.
 fn container_subject(name: &str) -> String {
     format!("container {name}")
@@ -344,16 +369,46 @@ impl Client {
         findings
     }
 
-    /// Whether the last lines of a container's log contain one of `phrases`. Returns `false` if the
-    /// log cannot be read.
-    pub async fn log_mentions(&self, pod: &str, container: &str, phrases: &[&str]) -> bool {
+    /// The first unready server of a cluster whose start waits for a person. Best effort, as [`Self::diagnose`].
+    pub async fn find_waiting_start(&self, cluster: &str) -> Option<PodStartProblem> {
+        let search = async {
+            let pods = self
+                .of_cluster::<core::Pod, _>("pods", cluster)
+                .await
+                .ok()?;
+            let workloads = ReleaseObjects {
+                pods,
+                ..ReleaseObjects::default()
+            };
+            for pod in workloads.unready_pods() {
+                if let (Some(name), Some((container, _))) = (&pod.metadata.name, data_mount(pod))
+                    && let Some(found) =
+                        waiting_start(name, container, &self.last_lines(name, container).await)
+                {
+                    return Some(found);
+                }
+            }
+            None
+        };
+        tokio::time::timeout(TIMEOUT, search).await.ok()?
+    }
+
+    /// The last lines of a container's log, which are empty if it cannot be read.
+    async fn last_lines(&self, pod: &str, container: &str) -> String {
         let parameters = LogParams {
             container: Some(container.to_owned()),
             tail_lines: Some(3),
             ..LogParams::default()
         };
         let log = self.resources::<core::Pod>().log(pod, &parameters).await;
-        log.is_ok_and(|log| phrases.iter().any(|phrase| log.contains(phrase)))
+        log.unwrap_or_default()
+    }
+
+    /// Whether the last lines of a container's log contain one of `phrases`. Returns `false` if the
+    /// log cannot be read.
+    pub async fn log_mentions(&self, pod: &str, container: &str, phrases: &[&str]) -> bool {
+        let log = self.last_lines(pod, container).await;
+        phrases.iter().any(|phrase| log.contains(phrase))
     }
 
     async fn collect_findings(&self, cluster: &str, findings: &mut Vec<PodStartProblem>) {
@@ -395,6 +450,26 @@ mod tests {
     fn event(kind: &str, reason: &str, message: &str, minute: u8) -> core::Event {
         let time = format!("2026-01-01T00:{minute:02}:00Z");
         from_value(json!({"metadata": {}, "involvedObject": {}, "type": kind, "reason": reason, "message": message, "lastTimestamp": time})).unwrap()
+    }
+
+    #[test]
+    fn a_start_waits_for_a_person_only_while_its_fault_is_the_last_line() {
+        let fault = "[volume-writable] fine\n[data-damaged salvage] a file is missing\n";
+        let found = waiting_start("a-0", "server", fault).unwrap();
+        assert_eq!(
+            found.to_string(),
+            "Pod a-0: StartWaits: container server: [data-damaged salvage] a file is missing"
+        );
+        for later in [
+            "[files-valid] the data is valid now",
+            "[peers-awaited a-1] they may return",
+            "1:M Ready",
+        ] {
+            assert_eq!(
+                waiting_start("a-0", "server", &format!("{fault}{later}\n")),
+                None
+            );
+        }
     }
 
     #[test]

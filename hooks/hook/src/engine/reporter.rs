@@ -116,7 +116,11 @@ impl ProgressReporter {
             return;
         };
         self.next_diagnosis = Some(now + DIAGNOSIS_INTERVAL);
-        self.findings = store.client().diagnose(cluster).await;
+        let (findings, waiting) = tokio::join!(
+            store.client().diagnose(cluster),
+            store.client().find_waiting_start(cluster)
+        );
+        self.findings = findings.into_iter().chain(waiting).collect();
         if let Some(stall) = &mut self.stall {
             self.stalled = stall
                 .observe(store.client(), cluster, &self.findings, now)

@@ -4,7 +4,7 @@
 
 use k8s_openapi::api::core::v1::Pod;
 use midships_client_kubernetes::Client;
-use midships_client_kubernetes::diagnosis::PodStartProblem;
+use midships_client_kubernetes::diagnosis::{PodStartProblem, START_WAITS};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_engine::step::{Moment, Problem};
 use midships_operations_guards::objects::{ObjectMetadataAccess, REVISION, is_scaling_up};
@@ -61,7 +61,8 @@ pub(crate) fn needs_a_fix(
         | "OOMKilled"
         | "CreateContainerConfigError"
         | "RunContainerError"
-        | "FailedCreate" => true,
+        | "FailedCreate"
+        | START_WAITS => true,
         "Unschedulable" => !message.contains("unbound"),
         "FailedMount" => message.contains("not found"),
         reason => reason.contains("Image"),
