@@ -718,7 +718,7 @@ pub(crate) struct PublishOptions {
     /// Registry host that nodes pull images from, if it differs from the destination
     #[arg(long, value_name = "HOST[:PORT]", requires = "hook")]
     pub pull_registry: Option<String>,
-    /// Skip the image size limit (hook 40 MB, console 50 MB), for example for development builds
+    /// Skip the image size limit (hook 55 MB, console 50 MB), for example for development builds
     #[arg(long)]
     pub allow_large_images: bool,
     /// Overwrite versions that already exist in the registry
@@ -779,7 +779,7 @@ pub(crate) struct ImageOptions {
         default_value = concat!("docker.io/midships/hook:", env!("CARGO_PKG_VERSION"))
     )]
     pub name: String,
-    /// Skip the image size limit (hook 40 MB, console 50 MB), for example for development builds
+    /// Skip the image size limit (hook 55 MB, console 50 MB), for example for development builds
     #[arg(long)]
     pub allow_large_images: bool,
     /// The instant that archives carry.

@@ -1009,7 +1009,7 @@ fn large_images_need_a_flag() {
         .write(true)
         .open(stage.path().join("console"))
         .unwrap()
-        .set_len(50_000_000)
+        .set_len(55_000_000)
         .unwrap();
     let image = "image --program console --binary console --out image.tar";
     for command in [image, "publish oci://127.0.0.1:1/a --hook-image console"] {
