@@ -198,6 +198,8 @@ def gitops_from_released(trial: Trial) -> None:
                 before = lives(release.pods())
             application.sync()
             trial.equal(lives(release.pods()), before, f"the pods after the update from {commit} on {mode}")
+            scripts = trial.bed.api.get("configmaps", namespace, f"{release.full_name}-scripts")
+            trial.equal(scripts is not None, mode == "EmptyDir", "whether the scripts stay, as only an old pod needs them")
             check_keys(release)
 
 

@@ -120,7 +120,8 @@ func (app application) outOfSync() []string {
 	found, result := []string{}, app.reconcile()
 	for index, target := range result.Target {
 		live := result.Live[index]
-		if target == nil && !hook.IsHook(live) {
+		// Argo CD's controller applies this option, so the engine does not.
+		if target == nil && !hook.IsHook(live) && !resource.HasAnnotationOption(live, "argocd.argoproj.io/compare-options", "IgnoreExtraneous") {
 			found = append(found, live.GetKind()+"/"+live.GetName())
 		} else if target != nil && (live == nil || must(diff.Diff(target, live, diff.WithLogr(quiet))).Modified) {
 			found = append(found, target.GetKind()+"/"+target.GetName())
