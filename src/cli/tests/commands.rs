@@ -1005,14 +1005,19 @@ fn post_render_limits_its_input() {
 fn large_images_need_a_flag() {
     let stage = Stage::new();
     place_program(&stage, "console");
-    fs::File::options()
+    let file = fs::File::options()
         .write(true)
         .open(stage.path().join("console"))
-        .unwrap()
-        .set_len(55_000_000)
         .unwrap();
     let image = "image --program console --binary console --out image.tar";
-    for command in [image, "publish oci://127.0.0.1:1/a --hook-image console"] {
+    for (command, limit) in [
+        (image, 50_000_000),
+        (
+            "publish oci://127.0.0.1:1/a --hook-image console",
+            55_000_000,
+        ),
+    ] {
+        file.set_len(limit).unwrap();
         assert!(
             stage.run(command).ends_with("pass --allow-large-images\n"),
             "{command}"
