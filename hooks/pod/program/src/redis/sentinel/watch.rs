@@ -28,6 +28,8 @@ const QUIET_ROUNDS: u32 = 6;
 const DOUBTS: u32 = 5;
 /// In how many rounds a Sentinel must be busy before it counts as spinning. A healthy one nearly always sleeps.
 const BUSY_ROUNDS: u32 = 8;
+/// For how long after its start a Sentinel may look for replicas more often.
+const DISCOVERY: Duration = Duration::from_mins(1);
 
 struct Watcher {
     addresses: Addresses,
@@ -41,6 +43,8 @@ struct Watcher {
     process: Option<u32>,
     busy: u32,
     least_busy: u32,
+    /// Whether the Sentinel looks for replicas more often. An earlier agent may have left it so.
+    is_hurried: Option<bool>,
 }
 
 pub(in crate::redis) async fn run(local: &Local) {
@@ -56,6 +60,7 @@ pub(in crate::redis) async fn run(local: &Local) {
         process: None,
         busy: 0,
         least_busy: BUSY_ROUNDS,
+        is_hurried: None,
     };
     let mut complaint = Complaint::default();
     loop {
@@ -100,6 +105,8 @@ impl Watcher {
         };
         let is_complete =
             knows("num-slaves", &listed.servers) && knows("num-other-sentinels", &listed.sentinels);
+        self.hurry(sentinel, !is_complete && self.began.elapsed() < DISCOVERY)
+            .await;
         let is_spinning = self.is_spinning(sentinel).await?;
         let is_renewed = certificates::current() != self.certificate;
         if self.quiet > 0 && view.is_at_rest() && is_complete && !is_spinning && !is_renewed {
@@ -149,6 +156,18 @@ impl Watcher {
             self.forget(sentinel, &release, is_spinning).await?;
         }
         recorded
+    }
+
+    /// A Sentinel learns of replicas from the master's `INFO`, which it reads only every ten seconds. Until then, it cannot fail over.
+    async fn hurry(&mut self, sentinel: &Session, is_wanted: bool) {
+        if self.is_hurried != Some(is_wanted) {
+            let period = if is_wanted { "1000" } else { "10000" };
+            let told = sentinel
+                .tell(&["SENTINEL", "DEBUG", "INFO-PERIOD", period])
+                .await;
+            // Versions before 7.0 reject the command.
+            self.is_hurried = (!told.as_ref().is_err_and(session::is_silence)).then_some(is_wanted);
+        }
     }
 
     /// Records the master's progress, which exposes an outdated volume after a restart of all servers.
