@@ -18,7 +18,7 @@ def redis(trial: Trial) -> None:
 @scenario("start-matrix-rocketmq", alone=True, product="rocketmq")
 def rocketmq(trial: Trial) -> None:
     """A broker group starts with its newest data, with and without controllers, from every state of its volumes."""
-    ends_well(trial, MATRIX, "rocketmq", "rocketmq-controllers")
+    ends_well(trial, MATRIX, "rocketmq", "rocketmq-controllers", "rocketmq-three", "rocketmq-refill")
 
 
 @scenario("start-matrix-rabbitmq", alone=True, product="rabbitmq")

@@ -103,6 +103,10 @@ class Family(ABC):
         """Whether a pod must print a command that starts the release without its absent and damaged members."""
         return False
 
+    def has_quorum(self, case: Case) -> bool:
+        """Whether the first members must serve without the others, and without consent."""
+        return False
+
     def check(self) -> None:  # noqa: B027 (most families have no further invariant)
         """Raises `Broken` if a serving release lacks anything else."""
 

@@ -1,7 +1,7 @@
 """Runs the pods of rendered StatefulSets without Kubernetes: their volumes, containers, probes and preStop hooks.
 
 The calling process must have its own network and PID namespaces. Each pod gets a network namespace on a bridge there, and each container
-gets mount and PID namespaces with the files of a test bed image. The hook image of a Redis pod holds only `pod_program()`.
+gets mount and PID namespaces with the files of a test bed image. The hook image of a Redis or RocketMQ pod holds only `pod_program()`.
 """
 
 from __future__ import annotations
@@ -27,6 +27,8 @@ from scenarios.bed import program
 Object = dict[str, Any]
 DOMAIN = "matrix.svc.cluster.local"
 PASSWORD = "MatrixPassword0123456789"
+# The Secret of a RocketMQ administrator.
+KEYS = "administrator"
 SUBNET = "10.77.0"
 HTTP = build_opener(ProxyHandler({}))
 POD_PROGRAM = "/midships-pod"
@@ -228,6 +230,9 @@ class Pod:
             for secret in (part["secret"] for part in source.get("projected", {}).get("sources", [])):
                 for item in [] if secret.get("optional") else secret["items"]:
                     (path / item["path"]).write_text(PASSWORD)
+            if source.get("secret", {}).get("secretName") == KEYS:
+                (path / "accessKey").write_text(KEYS)
+                (path / "secretKey").write_text(PASSWORD)
         return path
 
     def start(self) -> None:

@@ -1,4 +1,4 @@
-"""A RocketMQ broker group of two, with fixed roles and with controllers."""
+"""A RocketMQ broker group, with fixed roles and with controllers."""
 
 from __future__ import annotations
 
@@ -14,11 +14,12 @@ from pathlib import Path
 from scenarios.rocketmq_remoting import exchange
 
 from .cases import DAMAGED, EMPTY, FIRST, NEVER, NEWEST, OLDER, RESTORED, Case, complete, restores, starts, with_absence
-from .family import OLD, Broken, Family
-from .pods import Pod
+from .family import NEW, OLD, Broken, Family
+from .pods import KEYS, PASSWORD, Pod
 
 BROKER, NAME_SERVER, CONTROLLER = 10911, 9876, 9878
 SEND, PUT_TOPICS, TOPICS, CONFIGURATION, QUEUE_END, ROUTE, PUT_GROUP, GROUPS, ELECT, IN_SYNC = 10, 18, 21, 26, 30, 105, 200, 201, 1002, 1006
+PUT_USER, USER, PUT_ACL, ACL = 3001, 3004, 3006, 3009
 # Version N has N messages in the first topic. MIDSHIPS_TOPICS sets the number of topics.
 ALL_TOPICS = [f"app-{number}" for number in range(int(os.environ.get("MIDSHIPS_TOPICS", "400")))]
 ALL_GROUPS = [f"app-{number}" for number in range(20)]
@@ -167,24 +168,26 @@ class Controllers(FixedRoles):
         return call(self.site.named("controller")[0], IN_SYNC, [group], port=CONTROLLER)[1]
 
     def is_in_sync(self) -> bool:
-        """The controller lists both brokers as in sync."""
+        """The controller lists all brokers as in sync."""
         with suppress(OSError):
-            return self.record().partition('"inSyncReplicas"')[2].partition("]")[0].count('"alive":true') == 2
+            return self.record().partition('"inSyncReplicas"')[2].partition("]")[0].count('"alive":true') == len(self.members)
         return False
 
     def move_master(self) -> None:
-        """Restarts the other broker, while this one has all its topics."""
-        heir, other = self.members
+        """Restarts the other brokers, the master last, while the first has all its topics."""
+        heir, *others = self.members
         self.expect("the replica is in sync", self.is_in_sync)
-        if self.leader() is other:
-            self.site.end([other], is_clean=True)
+        if (leader := self.leader()) and leader is not heir:
+            for other in sorted(others, key=lambda pod: pod is leader):
+                self.site.end([other], is_clean=True)
             self.expect("the first member is elected", lambda: self.leader() is heir)
-            other.start()
+            for other in others:
+                other.start()
 
     def end(self, *, is_clean: bool) -> None:
         """Ends the brokers while the replica's file lacks topics. A controller that outlived the master would elect that replica."""
         self.site.end(self.site.named("controller"), is_clean=is_clean)
-        [table] = [pod.data / "store/config/topics.json" for pod in self.members if pod is not self.leader()]
+        table, *_ = [pod.data / "store/config/topics.json" for pod in self.members if pod is not self.leader()]
         whole, end = max(file.stat().st_size for file in self.site.home.glob("volumes/*/store/config/topics.json")), time.monotonic() + 60
         while time.monotonic() < end:
             with suppress(OSError):
@@ -204,3 +207,63 @@ class Controllers(FixedRoles):
     def can_give_up(self, case: Case) -> bool:
         """An in-sync broker can start without a peer that does not respond."""
         return case.remembers and (case.members[1][1] == NEVER or set(case.volumes) == {NEWEST, DAMAGED})
+
+
+class ThreeBrokers(Controllers):
+    """Two of three in-sync brokers return after days."""
+
+    name = "rocketmq-three"
+    values = [*Controllers.values, "brokers.replicasPerGroup=2"]
+    has_snapshots = tracks_replicas = False
+
+    @classmethod
+    def cases(cls) -> list[Case]:
+        """The broker that never returns is a replica, or the master."""
+        arrivals = [(FIRST, FIRST, NEVER), (NEVER, FIRST, FIRST)]
+        return [Case(cls.name, tuple((NEWEST, arrival) for arrival in order), age="old") for order in arrivals]
+
+    def has_quorum(self, case: Case) -> bool:
+        """Two equal volumes are evidence enough."""
+        return True
+
+
+class Refill(Controllers):
+    """The replica has lost its volume, and with it the users, which RocketMQ does not replicate."""
+
+    name = "rocketmq-refill"
+    values = [*Controllers.values, f"accessControl.secretName={KEYS}"]
+    has_snapshots = tracks_replicas = False
+
+    @classmethod
+    def cases(cls) -> list[Case]:
+        """The brokers start together."""
+        return [Case(cls.name, ((NEWEST, FIRST), (EMPTY, FIRST)))]
+
+    def write(self, version: int) -> None:
+        """The first version also creates a user with an ACL on each broker, as a Job would."""
+        super().write(version)
+        entry = {"resource": f"Topic:{ALL_TOPICS[0]}", "actions": ["Pub"], "decision": "Allow"}
+        for pod in self.members if version == OLD else []:
+            call(pod, PUT_USER, {"username": "shop", "password": PASSWORD[::-1], "userType": "Normal"}, username="shop")
+            call(pod, PUT_ACL, {"subject": "User:shop", "policies": [{"entries": [entry]}]}, subject="User:shop")
+
+    @staticmethod
+    def account(pod: Pod) -> list[object]:
+        """The user and its ACL, as a broker has them."""
+        texts = call(pod, USER, username="shop")[1], call(pod, ACL, subject="User:shop")[1]
+        return [json.loads(text or "null") for text in texts]
+
+    def check(self) -> None:
+        """The master is killed as soon as the refilled broker can be elected, which must then have everything."""
+        super().check()
+        master, refilled = self.members
+        if None in (wanted := self.account(master)):
+            raise Broken(f"{master.name} has lost its user or its ACL: {wanted}")
+        self.expect("the refilled broker is in sync", self.is_in_sync)
+        if (found := self.account(refilled)) != wanted:
+            raise Broken(f"{refilled.name} can be elected with the user and the ACL {found} instead of {wanted}")
+        self.site.end([master], is_clean=False)
+        self.await_version(NEW)
+        # A fetch that was under way may still be rewriting the tables, but no other can follow.
+        self.expect("the refilled master has every topic and group", lambda: self.leader() is refilled and not missing(refilled), 30)
+        master.start()

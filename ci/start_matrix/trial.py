@@ -186,6 +186,8 @@ class Trial:
         late = self.begin()
         # The timeouts begin when the Sentinels, controllers and name servers respond.
         wait_for(lambda: self.serves() or all(pod.is_ready for pod in family.others if pod.containers), PATIENCE, 0.2)
+        if family.has_quorum(self.case) and not self.watch(PATIENCE):
+            raise Broken("a majority of the members does not serve without consent")
         outcome = "serves without the late members" if self.arriving(LATE, NEVER) and self.watch(family.lateness) else ""
         for pod in late:
             pod.start()
