@@ -132,7 +132,7 @@ def variants(bed: Bed, chart: str) -> Iterator[dict[str, str]]:
         equipped.succeed("install", equipment(equipped))
         found = {"Baseline": stack.enter_context(plain_install.beside(default)), "Defaults": default.namespace}
         found["Equipped"] = equipped.namespace
-        # Only the Redis charts run code of their own while they are idle. No hook runs then, so a development build will do.
+        # Only Redis is compared with its released scripts. No hook runs while it is idle, so a development build will do.
         if chart.startswith("redis"):
             released = release_in("released")
             released.succeed("install", chart=released_chart(released, RELEASED.commit))

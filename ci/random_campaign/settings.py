@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from scenarios.bed import command_result
-from scenarios.chart_release import ChartRelease
+from scenarios.chart_release import POD_PROGRAM, ChartRelease
 from scenarios.rabbitmq_release import RabbitMQ
 from scenarios.redis_release import CLUSTER, RedisRelease
 
@@ -32,7 +32,9 @@ def of_pod(release: ChartRelease, pod: str) -> dict[str, str]:
         script = '[io:format("~p=~0kp~n", [K, V]) || {K, V} <- application:get_all_env(rabbit)], ok.'
         text = release.run(int(pod.rpartition("-")[2]), "rabbitmqctl", "eval", script)
     else:
-        ask = ["exec", "-n", release.namespace, pod, "-c", "broker", "--", "bash", "/scripts/remoting.bash", "127.0.0.1", "26", ""]
+        is_old = pod in release.without_program()
+        request = ["bash", "/scripts/remoting.bash"] if is_old else [POD_PROGRAM, "request"]
+        ask = ["exec", "-n", release.namespace, pod, "-c", "broker", "--", *request, "127.0.0.1:10911", "26", ""]
         text = command_result([*release.bed.kubectl, *ask], errors="replace").stdout
     return dict(re.findall(r"^(\w+)=(.*)$", text, re.MULTILINE))
 

@@ -24,7 +24,7 @@ COMMAND = re.compile(
     | \bkubectl[ ](?:{KUBECTL})\b
     | \bhelm[ ](?:get|history|install|list|rollback|status|uninstall|upgrade)\b
     | \b(?:rabbitmqctl[ ][a-z]+_\w+|rabbitmq-(?:queues|streams|upgrade)[ ]\w+|mqadmin[ ][a-z]+[A-Z]\w+|redis-cli(?=[ ]-))
-    | \bsh[ ]/scripts/start-without\.sh | (?<=\{{PROGRAM}}[ ])start-without
+    | (?<=\{{PROGRAM}}[ ])(?:start-without|accept-single-copy)
     | (?<=`)(?:(?:midships|rabbitmq|redis|rocketmq)[ ][a-z-]+|{ACTIONS})(?=[` ])
     | (?<=\{{)(?:{"|".join(PLACEHOLDERS)})(?=}})""",
     re.VERBOSE,

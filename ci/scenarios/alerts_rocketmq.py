@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import signal
 import socket
 import struct
 import time
@@ -11,10 +12,11 @@ from contextlib import closing
 from .alerting import Alerting, alert_values
 from .prometheus import in_network, monitoring
 from .release import Release
+from .sabotage import pod_processes
 from .trial import Failed, Trial, scenario, until
 
 # NoWritableBroker keeps its default: while new JVMs start on a busy machine, scrapes of the only master can time out.
-QUICK = "BrokersMissing BrokerReadOnly ReplicationFailing ConsumerLag ConsumerDelay ConsumerGroupOffline"
+QUICK = "BrokersMissing BrokerReadOnly ReplicaAwaited ReplicationFailing ConsumerLag ConsumerDelay ConsumerGroupOffline"
 TOPIC, GROUP = "orders", "billing"
 SEND, PULL, COMMIT, CREATE_TOPIC, CONFIGURE, MAX_OFFSET, HEARTBEAT, SEND_BACK = 10, 11, 15, 17, 25, 30, 34, 36
 QUEUE = {"topic": TOPIC, "queueId": 0, "consumerGroup": GROUP}
@@ -105,12 +107,19 @@ def consumer_faults(release: Release, alerts: Alerting) -> None:
 
 
 def broker_faults(client: Client, alerts: Alerting) -> None:
-    """The replica stops, and the master becomes read-only."""
-    alerts.scale("broker-0-replica-1", 0)
-    alerts.fires("BrokersMissing", "ReplicationFailing", traffic=client.send)
+    """The replica stops, first while the master's agent is frozen and cannot stop the sends. Then the master becomes read-only."""
+    # The supervisor starts the agent from /proc/self/exe.
+    [agent] = pod_processes(alerts.release, "midships/role=master", "exe")
+    agent.signal(signal.SIGSTOP)
+    try:
+        alerts.scale("broker-0-replica-1", 0)
+        alerts.fires("BrokersMissing", "ReplicationFailing", traffic=client.send)
+    finally:
+        agent.signal(signal.SIGCONT)
+    alerts.fires("ReplicaAwaited", traffic=client.send)
     alerts.scale("broker-0-replica-1", 1)
     client.call(CONFIGURE, {}, "brokerPermission=4")
     alerts.fires("BrokerReadOnly", "NoWritableBroker", traffic=client.send)
     client.call(CONFIGURE, {}, "brokerPermission=6")
-    alerts.resolves("BrokersMissing", "ReplicationFailing", "BrokerReadOnly", "NoWritableBroker", traffic=client.send)
+    alerts.resolves("BrokersMissing", "ReplicaAwaited", "ReplicationFailing", "BrokerReadOnly", "NoWritableBroker", traffic=client.send)
     client.catch_up()

@@ -18,6 +18,7 @@ from .trial import Failed, Trial, until
 
 HELM_TIMEOUT = "20m"
 HELM_SECONDS = 1_260
+POD_PROGRAM = "/scripts/midships-pod"
 
 
 def full_name(name: str, chart: str) -> str:
@@ -163,6 +164,11 @@ class ChartRelease:
         """Scales StatefulSets without Helm and returns how many there are. `selection` is a name or a kubectl flag, such as `--all`."""
         command = ["--namespace", self.namespace, "scale", "statefulsets", selection, f"--replicas={replicas}"]
         return len(output([*self.bed.kubectl, *command]).splitlines())
+
+    def without_program(self) -> list[str]:
+        """The pods of Redis or RocketMQ that run the scripts of chart 0.7 or older."""
+        commands = {pod["metadata"]["name"]: [it.get("command", [""])[0] for it in pod["spec"]["containers"]] for pod in self.pods()}
+        return [pod for pod, programs in commands.items() if POD_PROGRAM not in programs]
 
     def journal(self) -> dict[str, str]:
         """The journal as it is stored."""

@@ -8,6 +8,7 @@ from .release import Release
 from .trial import Trial, scenario, until
 
 TOPIC = "midships-check-"
+CONFIGURE = 25
 
 
 @scenario("helm-test", {"5": "5.4.0", "4": "4.9.3", "5-5-1": "5.5.1", "4-5-0": "4.5.0"})
@@ -60,6 +61,5 @@ def set_permission(trial: Trial, release: Release, permission: int) -> None:
     Not with the product's tool: that of 4.5.0 ends well whatever came of it.
     """
     name = f"{release.full_name}-broker-0-master-0"
-    ask = ["bash", "/scripts/remoting.bash", "127.0.0.1", "25", f"brokerPermission={permission}"]
-    said = output([*release.bed.kubectl, "exec", "-n", release.namespace, name, "--", *ask])
-    trial.check('"code":0' in said, f"{name} does not take the permission {permission}: {said}")
+    result = release.request(name, CONFIGURE, f"brokerPermission={permission}")
+    trial.equal(result.returncode, 0, f"exit code of the request for the permission {permission} in {name} ({result.stderr})")

@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 import tempfile
+from collections.abc import Iterator
 from itertools import cycle, product
 from pathlib import Path
 
@@ -43,7 +44,8 @@ def upgrade_from_last(trial: Trial) -> None:
         with trial.bed.namespace(f"accept-released-{chart}") as namespace:
             check_redis(RedisRelease(trial, namespace, "Redis 7.0", chart_name=chart), checkout)
     with trial.bed.namespace("accept-released-rocketmq") as namespace:
-        check_rocketmq(OpenRelease(trial, namespace, "5.4.0", values={"brokers": {"groups": 1, "replicasPerGroup": 0}}), checkout)
+        values = {"nameServers": {"count": 2}, "brokers": {"replicasPerGroup": 0}}
+        check_rocketmq(OpenRelease(trial, namespace, "5.4.0", values=values), checkout)
     with trial.bed.namespace("accept-released-rabbitmq") as namespace:
         check_rabbitmq(RabbitMQ(trial, namespace, values=declared(["orders"])), checkout)
 
@@ -189,21 +191,33 @@ def read_back(release: RedisRelease, filling: Filling) -> None:
     filling.check()
 
 
+def exchanges(release: ChartRelease) -> Iterator[None]:
+    """Upgrades, rolls back and upgrades again, and yields after each. Each replaces the scripts by the pod program, or the reverse."""
+    for change in (upgrade, roll_back, upgrade):
+        change(release, restarts=True)
+        yield
+        expected = len(release.pods()) if change is roll_back else 0
+        release.trial.equal(len(release.without_program()), expected, f"pods that run scripts after `{change.__name__}`")
+        release.trial.equal({restarts for _, restarts in lives(release.pods()).values()}, {0}, "restarts of containers")
+
+
+def drop_scripts(release: ChartRelease) -> None:
+    """Once no pod runs the scripts, an upgrade deletes them and restarts nothing."""
+    upgrade(release)
+    scripts = release.bed.api.get("configmaps", release.namespace, f"{release.full_name}-scripts")
+    release.trial.equal(scripts, None, "the ConfigMap of the scripts")
+
+
 def check_redis(release: RedisRelease, checkout: Path) -> None:
     """No write is lost while the upgrade, a rollback and a second upgrade exchange scripts and pod program. A third restarts nothing."""
     trial, filling = release.trial, install_filled(release, checkout.name)
     refuse_new_defaults(release)
     load = RedisLoad(trial, release.target(), rate=1_000, keys=2_000)
-    for change in (upgrade, roll_back, upgrade):
-        change(release, restarts=True)
+    for _ in exchanges(release):
         load.go_on()
-        expected = len(release.pods()) if change is roll_back else 0
-        trial.equal(len(release.without_program()), expected, f"pods that run scripts after `{change.__name__}`")
-        trial.equal({restarts for _, restarts in lives(release.pods()).values()}, {0}, "restarts of containers")
         filling.check()
     load.finish(failed=None, least_rate=500, has_outages=True)
-    upgrade(release)
-    trial.equal(trial.bed.api.get("configmaps", release.namespace, f"{release.full_name}-scripts"), None, "the ConfigMap of the scripts")
+    drop_scripts(release)
     release.renew("annotation", {"server": RESTART}, "server")
     read_back(release, filling)
 
@@ -220,15 +234,14 @@ def check_rabbitmq(release: RabbitMQ, checkout: Path) -> None:
 
 
 def check_rocketmq(release: Release, checkout: Path) -> None:
-    """No send fails during the upgrade, and a broker restarted with the new scripts has every message."""
+    """No send fails while scripts and pod program are exchanged, and the brokers have every message afterwards."""
     install_released(release, checkout)
-    load = Load(release, watched=1)
+    load = Load(release, watched=2, known=2, rate=50)
     refuse_new_defaults(release)
-    upgrade(release)
+    for _ in exchanges(release):
+        load.await_listed(2)
     acknowledged = load.finish()["acknowledged"]
-    [(broker, life)] = release.broker_lives().items()
-    release.succeed("upgrade", {"brokers": RESTART})
-    release.trial.check(release.broker_lives()[broker] != life, "the hook did not restart the broker")
-    script = f". /scripts/java.sh; run_tool printMsg -t {TOPIC} -d false"
-    printed = output([*release.bed.kubectl, "exec", "-n", release.namespace, broker, "-c", "broker", "--", "sh", "-c", script])
-    release.trial.equal(len(set(re.findall(r"MSGID: (\w+)", printed))), acknowledged, "messages read back from the broker")
+    drop_scripts(release)
+    where = ["exec", "-n", release.namespace, min(release.broker_lives()), "-c", "broker"]
+    printed = output([*release.bed.kubectl, *where, "--", "sh", "/scripts/cli.sh", "printMsg", "-t", TOPIC, "-d", "false"])
+    release.trial.equal(len(set(re.findall(r"MSGID: (\w+)", printed))), acknowledged, "messages read back from the brokers")

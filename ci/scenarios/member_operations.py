@@ -139,8 +139,7 @@ def rocketmq(trial: Trial, namespace: str) -> None:
             act(release, "switchover", "--to", pod)
             baseline.excuse_scheduled(time.time() - 30, time.time())
             baseline.check(f"after the switchover to {pod}")
-            words = ["exec", "-n", namespace, pod, "-c", "broker", "--", "bash", "/scripts/remoting.bash", "127.0.0.1", "26", ""]
-            trial.check("\nbrokerId=0\n" in command_result([*release.bed.kubectl, *words], errors="replace").stdout, f"{pod} is no master")
+            trial.check("brokerId=0" in release.request(pod, 26).stdout.splitlines(), f"{pod} is no master")
         baseline.excuse_scheduled(time.time(), time.time() + 45)
         rebuild(release, second)
         begun = time.time()

@@ -99,7 +99,7 @@ def migrate(trial: Trial) -> None:
 def check_routes(target: Release, name_server: str, old: dict[str, int]) -> None:
     """Checks that a name server routes both topics to the new brokers, and to the old ones with these permissions."""
     for topic in (TOPIC, OTHER_TOPIC):
-        script = f". /scripts/java.sh; run_tool topicRoute -n {name_server} -t {topic}"
+        script = f"sh /scripts/cli.sh topicRoute -n {name_server} -t {topic}"
         where = ["exec", "--namespace", target.namespace, f"{target.full_name}-broker-0-master-0"]
         route = output([*target.bed.kubectl, *where, "--", "sh", "-c", script])
         found = {name: int(permission) for name, permission in re.findall(r'"brokerName":\s*"([^"]+)",\s*"perm":\s*(\d)', route)}

@@ -14,7 +14,6 @@ from .trial import Failed
 PORT, TLS_PORT = 6379, 6380
 SENTINEL_PORT, SENTINEL_TLS_PORT = 26379, 26380
 MASTER = "mymaster"
-POD_PROGRAM = "/scripts/midships-pod"
 STANDALONE, SENTINEL, CLUSTER = "redis", "redis-sentinel", "redis-cluster"
 # Small servers: what is tried is the order of things, not their size.
 SMALL = {
@@ -89,10 +88,6 @@ class RedisRelease(ChartRelease):
     def pod_names(self, component: str = "server") -> list[str]:
         """The pods of a component."""
         return [pod["metadata"]["name"] for pod in self.pods(component)]
-
-    def without_program(self) -> list[str]:
-        """The servers and Sentinels that run the scripts of chart 0.7 or older."""
-        return [pod["metadata"]["name"] for pod in self.pods() if POD_PROGRAM not in pod["spec"]["containers"][0]["command"]]
 
     def cli(self, pod: str, *words: object, container: str = "server") -> str:
         """Asks the server of a pod by the client of its own image, with its password; an error fails the scenario."""

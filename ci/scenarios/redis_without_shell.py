@@ -5,10 +5,11 @@ from __future__ import annotations
 import json
 
 from .bed import command_result, output
+from .chart_release import POD_PROGRAM
 from .kubernetes import lives
 from .member_operations import act, attempt, replaced
 from .redis_load import Filling
-from .redis_release import POD_PROGRAM, SENTINEL, RedisRelease
+from .redis_release import SENTINEL, RedisRelease
 from .trial import Trial, scenario, until
 
 REPOSITORY, TAG = "redis-bare", "7.0"

@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from typing import ClassVar
 
 from . import rocketmq_remoting
-from .bed import merged, output
-from .chart_release import ChartRelease, Helm, full_name
+from .bed import command_result, merged, output
+from .chart_release import POD_PROGRAM, ChartRelease, Helm, full_name
 from .kubernetes import lives
 
 # Servers live for minutes here and compete for few processors: code compiled once, quickly, starts them in half the time.
@@ -124,6 +124,11 @@ class Release(ChartRelease):
     def broker_lives(self) -> dict[str, tuple[str, int]]:
         """The uid and the restarts of each broker."""
         return lives(self.pods("broker"))
+
+    def request(self, pod: str, code: int, body: str = "", address: str = "127.0.0.1:10911") -> subprocess.CompletedProcess[str]:
+        """Sends a request from a broker's pod, with its keys and TLS settings. The output is the body of a successful response."""
+        where = ["exec", "-n", self.namespace, pod, "-c", "broker"]
+        return command_result([*self.bed.kubectl, *where, "--", POD_PROGRAM, "request", address, code, body], errors="replace")
 
     def name_server(self, number: int) -> str:
         """The address of a name server that the brokers use: an own one or one of another release."""

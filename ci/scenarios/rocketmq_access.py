@@ -258,14 +258,14 @@ def make_successor(release: Release, keys: dict[str, str]) -> None:
     """Makes another administrator on all brokers, with the product's own tool."""
     user = f"-u {keys['accessKey']} -p '{keys['secretKey']}' -t Super"
     where = f'-n "$(cat /config/brokers/name-servers)" -c {release.full_name}'
-    said = in_pod(release, "broker-0-master", f". /scripts/java.sh; run_tool createUser {where} {user}")
+    said = in_pod(release, "broker-0-master", f"sh /scripts/cli.sh createUser {where} {user}")
     release.trial.equal(said.count("success"), len(release.pods("broker")), f"brokers that took the successor: {said}")
 
 
 def check_replica_asks(release: Release) -> None:
     """A topic that the administration tool makes on a master is known to its replica, which asks for it."""
     topic = "made-by-hand"
-    said = in_pod(release, "broker-1-master", f". /scripts/java.sh; run_tool updateTopic -b 127.0.0.1:10911 -t {topic} 2>&1")
+    said = in_pod(release, "broker-1-master", f"sh /scripts/cli.sh updateTopic -b 127.0.0.1:10911 -t {topic} 2>&1")
     release.trial.equal(said.count("success"), 1, f"brokers that took the topic: {said}")
 
     def known() -> bool:

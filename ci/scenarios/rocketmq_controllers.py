@@ -65,9 +65,8 @@ def known_by_all(release: Release, group: str) -> dict[str, str]:
     found = dict[str, set[str]]()
     for pod in release.pods("broker"):
         name = pod["metadata"]["name"]
-        ask = ["exec", "-n", release.namespace, name, "--", "bash", "/scripts/remoting.bash", "127.0.0.1", "43", ""]
         # Queues are keys without quotes, which no reader of JSON takes.
-        answer = command_result([*release.bed.kubectl, *ask], errors="replace").stdout
+        answer = release.request(name, 43).stdout
         offsets = re.search(rf'"offsetTable":.*?"{TOPIC}@{group}":{{(.*?)}}', answer, re.DOTALL)
         queues = sorted(offsets[1].split(",")) if offsets else []
         found.setdefault(name.rsplit("-", 2)[0], set()).add(" ".join(queues))
@@ -235,12 +234,8 @@ def elections(release: Release) -> dict[str, dict]:
             continue
         for number in range(3):
             controller = f"{release.full_name}-controller-{number}.{release.namespace}.svc.cluster.local:9878"
-            ask = ["bash", "/scripts/remoting.bash", controller, "1006", groups]
-            where = ["exec", "-n", release.namespace, pod["metadata"]["name"], "--"]
-            answer = command_result([*release.bed.kubectl, *where, *ask], errors="replace").stdout
-            start = answer.find('{"replicasInfoTable"')
-            if start >= 0:
-                return json.JSONDecoder().raw_decode(answer, start)[0]["replicasInfoTable"]
+            if answer := release.request(pod["metadata"]["name"], 1006, groups, controller).stdout:
+                return json.loads(answer)["replicasInfoTable"]
     return {}
 
 

@@ -232,7 +232,7 @@ def copies_with_controllers(trial: Trial) -> None:
         release.install()
         with judged(release) as baseline:
             trial.check("replica-inconsistent" in findings(release), "doctor does not report the recreated topics")
-            role = "bash /scripts/remoting.bash 127.0.0.1 26 '' | grep -a '^brokerId='"
+            role = "/scripts/midships-pod request 127.0.0.1:10911 26 | grep '^brokerId='"
             first, second = sorted(("broker-0-0-0", "broker-0-1-0"), key=lambda pod: shell(release, pod, role))
             act(release, "restart", first)
             baseline.excuse_scheduled(time.time() - 90, time.time())

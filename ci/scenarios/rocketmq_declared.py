@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import json
+from pathlib import Path
 
-from .bed import CI, TESTBED, output
+from .bed import CI, TESTBED, command_result, output
 from .checks import passes
 from .kubernetes import lives
 from .release import OpenRelease, Release
 from .rocketmq_client import ONE_BROKER, Server, balanced_ip
 from .rocketmq_outside import CLIENT, node_address
+from .sabotage import pod_processes
 from .trial import Trial, scenario
 
 FIRST_NODE_PORT = 30_060
@@ -55,9 +57,11 @@ def check_name_server(release: Release, names: Server) -> None:
     """Check that configuration and JVM options reach the process unchanged, on Java 8."""
     trial, pod = release.trial, f"{release.full_name}-name-server-0"
     trial.check("serverWorkerThreads=3\n" in names.call(NAME_SERVER_CONFIGURATION), "the name server has the configured property")
-    command = output([*release.bed.kubectl, "exec", "--namespace", release.namespace, pod, "--", "cat", "/proc/1/cmdline"]).split("\0")
+    [server] = pod_processes(release, "midships/component=name-server", "java")
+    command = Path(f"/proc/{server.pid}/cmdline").read_text().split("\0")
     trial.equal([word for word in command if word in JVM_OPTIONS], JVM_OPTIONS, "JVM options")
-    trial.check("with Java 8:" in release.bed.api.log(release.namespace, pod), "the name server runs on Java 8")
+    version = command_result([*release.bed.kubectl, "exec", "--namespace", release.namespace, pod, "--", command[0], "-version"]).stderr
+    trial.check('version "1.8.' in version, f"the name server does not run on Java 8: {version}")
 
 
 def run_java_client(trial: Trial, names: Server) -> None:

@@ -99,15 +99,11 @@ def stored(release: Release, number: int) -> int:
 def asked(release: Release, number: int, code: int) -> dict:
     """The body of a group's master's answer to a question without fields."""
     pod = f"{release.full_name}-broker-{number}-master-0"
-    ask = ["exec", "-n", release.namespace, pod, "--", "bash", "/scripts/remoting.bash", "127.0.0.1", str(code), ""]
-    # The length before the header is no text.
-    answer = command_result([*release.bed.kubectl, *ask], errors="replace").stdout
-    start = answer.find('{"')
-    if start < 0:
-        raise Failed(f"{pod} does not answer {code}: {json.dumps(answer[:300])}")
-    _, end = json.JSONDecoder().raw_decode(answer, start)
+    result = release.request(pod, code)
+    if result.returncode != 0:
+        raise Failed(f"{pod} does not answer {code}: {result.stderr[-300:]}")
     # The product leaves numbers that are keys without quotes.
-    return json.JSONDecoder().raw_decode(re.sub(r"([{,]\s*)(\d+):", r'\1"\2":', answer[end:]))[0]
+    return json.loads(re.sub(r"([{,]\s*)(\d+):", r'\1"\2":', result.stdout))
 
 
 @scenario("rocketmq-remove-groups", {"": "5.4.0", "4-9-3": "4.9.3", "4-5-0": "4.5.0"})

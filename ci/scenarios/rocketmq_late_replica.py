@@ -7,6 +7,9 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from .bed import output
+from .chart_release import POD_PROGRAM
+from .kubernetes import ready
 from .load import Load, now
 from .release import ROUTE_REFRESH_SECONDS, Release
 from .rocketmq_access import ADMINISTRATOR, APPLICATION, make_secrets
@@ -17,7 +20,7 @@ from .trial import Trial, scenario, until
 
 # Producers find the master, and what they send there runs into their timeout of 3 s.
 LATE_SECONDS = ROUTE_REFRESH_SECONDS + 3 + 2
-WRITABLE = 6
+WRITE, WRITABLE = 2, 6
 
 
 @scenario("rocketmq-late-replica", needs_power=True)
@@ -31,7 +34,7 @@ def late(trial: Trial) -> None:
 
 @scenario("rocketmq-late-replica", {"4-9-7": ()}, needs_power=True)
 def late_of_four(trial: Trial) -> None:
-    """4.9.7: the same where sends without a replica are answered with one copy; one that stays away is not waited for for ever."""
+    """4.9.7: the same, although RocketMQ would answer with one copy. If the replica stays away, only consent opens the master."""
     with trial.bed.namespace("accept-late-replica-4-9-7") as namespace:
         release = Release(trial, namespace, "4.9.7", values=SYNCHRONOUS)
         release.install()
@@ -40,6 +43,10 @@ def late_of_four(trial: Trial) -> None:
         load.remove()
         load = Load(release, watched=1, prepare=False)
         with master_alone(release, load):
+            master = f"{release.full_name}-broker-0-master-0"
+            until("the master is ready for consumers", lambda: ready(trial.bed.api.get("pods", namespace, master) or {}), 90)
+            trial.check(not permission(release, load) & WRITE, "the master takes messages without a replica or consent")
+            output([*trial.bed.kubectl, "exec", "-n", namespace, master, "-c", "broker", "--", POD_PROGRAM, "accept-single-copy"])
             until("the master takes messages without its replica", lambda: permission(release, load) == WRITABLE, 90)
 
 

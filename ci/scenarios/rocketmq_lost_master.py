@@ -30,7 +30,7 @@ def shell(release: Release, pod: str, script: str) -> str:
 
 def count_messages(release: Release, topic: str, pod: str = MASTER) -> int:
     """Reads a topic from its beginning with the Java client."""
-    printed = shell(release, pod, f". /scripts/java.sh; run_tool printMsg -t {topic} -d false")
+    printed = shell(release, pod, f"sh /scripts/cli.sh printMsg -t {topic} -d false")
     return len(set(re.findall(r"MSGID: (\w+)", printed)))
 
 

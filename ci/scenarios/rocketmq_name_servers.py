@@ -98,7 +98,7 @@ def no_change(trial: Trial) -> None:
         installed, before = before, settled(trial, namespace, own)
         # The first upgrade tells the pods that the chart has compared the pinned defaults with an earlier revision.
         changed = {name for name in installed | before if installed.get(name) != before.get(name)}
-        trial.equal(changed, {f"configmaps/{release.full_name}-scripts"}, "objects that the first upgrade writes")
+        trial.equal(changed, {f"configmaps/{release.full_name}-brokers"}, "objects that the first upgrade writes")
         trial.figure("upgrade without a change", f"{release.succeed('upgrade'):.1f} s")
         trial.equal(versions(trial.bed.api, namespace, own), before, "versions of all objects but journal, lease, revision and Events")
         trial.equal(release.journal(), journal, "the journal after an upgrade without a change")

@@ -31,7 +31,7 @@ def controllers_outage(trial: Trial) -> None:
         scale(release, "controller", 3)
         release.await_ready(300)
         logs = "".join(trial.bed.api.log(namespace, pod, container="broker") for pod in release.broker_lives())
-        trial.check("requesting a new election" in logs, "the previous master did not request an election")
+        trial.check("has requested a new election" in logs, "the previous master did not request an election")
         check_new_epoch(release)
 
 

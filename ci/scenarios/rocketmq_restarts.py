@@ -150,12 +150,10 @@ def brokers(release: Release) -> list[str]:
 def setting(release: Release, broker: str, key: str) -> str:
     """What a running broker has as a value of its configuration."""
     pod = f"{release.full_name}-{broker}-0"
-    # The answer has a header that is no text.
-    ask = f"bash /scripts/remoting.bash 127.0.0.1 26 '' | grep -a -o '^{key}=.*'"
-    answer = command_result([*release.bed.kubectl, "exec", "-n", release.namespace, pod, "--", "bash", "-c", ask]).stdout
-    values = [line.removeprefix(f"{key}=") for line in answer.splitlines()]
+    result = release.request(pod, 26)
+    values = [line.removeprefix(f"{key}=") for line in result.stdout.splitlines() if line.startswith(f"{key}=")]
     if not values:
-        raise Failed(f"{pod} does not tell {key}: {json.dumps(answer[:300])}")
+        raise Failed(f"{pod} does not tell {key}: {result.stderr[-300:]}")
     return values[0]
 
 

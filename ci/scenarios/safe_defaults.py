@@ -18,11 +18,11 @@ from .redis_load import RedisLoad
 from .redis_release import CLUSTER, SENTINEL, RedisRelease
 from .release import Release
 from .rocketmq_client import PULL, Server
-from .rocketmq_lost_master import MASTER, REPLICA, count_messages, lose_volume
+from .rocketmq_lost_master import MASTER, count_messages, lose_volume
 from .sabotage import pod_processes
 from .trial import Trial, scenario, until
 
-NO_PERMISSION, BROKER_CONFIGURATION = 16, 26
+NO_PERMISSION = 16
 REDIS = "Redis 7.2"
 
 
@@ -88,29 +88,6 @@ def rocketmq(trial: Trial) -> None:
         figures = load.finish(send_errors=None, least=3_000)
         replicated = figures["acknowledged"] - figures["notReplicated"]
         trial.check(count_messages(release, TOPIC) >= replicated, f"the brokers have fewer than {replicated} messages")
-
-
-@scenario("rocketmq-only-replica")
-def only_replica(trial: Trial) -> None:
-    """The only replica of a synchronous master is evicted, and no send fails. If it does not return, the master reopens by itself."""
-    with trial.bed.namespace("accept-only-replica") as namespace:
-        release = Release(trial, namespace, "5.4.0")
-        release.install()
-        address = trial.bed.api.get("services", namespace, f"{release.full_name}-broker-0-master")["spec"]["clusterIP"]
-        master, replica = Server(f"{address}:10911", keys=release.administrator), f"{release.full_name}-{REPLICA}"
-
-        def await_permission(permission: int) -> None:
-            until(f"permission {permission}", lambda: f"brokerPermission={permission}" in master.call(BROKER_CONFIGURATION), 360, every=2)
-
-        load = Load(release, watched=1, rate=50)
-        output([*trial.bed.kubectl, "delete", "pod", replica, "-n", namespace, "--wait=false"])
-        await_permission(4)
-        await_permission(6)
-        await_sends(load)
-        trial.equal(load.finish(least=3_000)["notReplicated"], 0, "sends that no replica has confirmed")
-        release.scale_stateful_sets(replica.removesuffix("-0"), 0)
-        await_permission(4)
-        await_permission(6)
 
 
 @scenario("safe-defaults-rabbitmq", needs_power=True, alone=True)
