@@ -268,6 +268,7 @@ def rocketmq() -> Topology:
         ("MasterDown", permission(1, "master", None)),
         ("BrokersMissing", permission(1, "replica-1", None)),
         ("BrokerReadOnly", permission(0, "master", 4)),
+        ("ReplicaAwaited", permission(0, "master", 5)),
         ("ReplicationFailing", sends("slave_not_available")),
         ("SendsFailing", sends("service_not_available")),
         ("FlushBehind", each(master, rocketmq_storage_flush_behind_bytes=2**29)),

@@ -1,4 +1,4 @@
-# Reads the memory limit that the container really has, which an admission webhook may have lowered. Sourced by the start scripts.
+# Reads the memory limit that the container really has, which an admission webhook may have lowered. Sourced by the start script.
 # shellcheck shell=sh
 
 # Prints that limit in MiB and succeeds if it is below $1 MiB.

@@ -1,4 +1,4 @@
-# Names the programs that the image lacks. Each start script runs this first, with its role as $1.
+# Names the programs that the image lacks. The start script runs this first.
 # shellcheck shell=sh
 missing=
 
@@ -18,38 +18,14 @@ needed_to() {
   done
 }
 
-[ "$1" = proxy ] || needed_to 'check the data volume and restore its permissions' cat chmod find id
+required docker-entrypoint.sh
+needed_to 'check the data volume and restore its permissions' cat chmod find id
 needed_to 'wait between attempts' sleep
-case "$1" in
-  broker | rabbitmq) needed_to 'record the usage of the data volume' date df mv tail wc ;;
-esac
-case "$1" in
-  broker | controller | name-server | proxy)
-    required head sed
-    needed_to 'limit the size of the logs' cut du find rm tail
-    needed_to 'respect the garbage collector in jvmOptions' grep
-    ;;
-  rabbitmq)
-    required docker-entrypoint.sh
-    needed_to 'serve a certificate without ca.crt, and listen on IPv6' grep sed
-    needed_to 'adapt to a lowered memory limit' head sed
-    needed_to 'tell the agent that the server has stopped' rm
-    needed_to 'drain the node before it stops' timeout
-    ;;
-esac
-case "$1" in
-  broker)
-    required cat
-    needed_to 'check and repair the store' cp dd grep ls mkdir od rmdir sort sync touch tr
-    [ -n "${MIDSHIPS_TLS:-}" ] || needed_to 'send requests to other servers during the start and the drain' bash
-    command -v nslookup >/dev/null || needed_to "wait for the broker's DNS name" getent
-    ;;
-  controller) required cat ;;
-  proxy)
-    needed_to 'wait for a master' cat date grep tr
-    [ -n "${MIDSHIPS_TLS:-}" ] || needed_to 'wait for a master' bash
-    ;;
-esac
+needed_to 'record the usage of the data volume' date df mv tail wc
+needed_to 'serve a certificate without ca.crt, and listen on IPv6' grep sed
+needed_to 'adapt to a lowered memory limit' head sed
+needed_to 'tell the agent that the server has stopped' rm
+needed_to 'drain the node before it stops' timeout
 
 if [ -n "$missing" ]; then
   refusal="refusing to start: this image lacks the required programs:$missing. Use an image that has them."

@@ -1,4 +1,4 @@
-# Checks and watches the data volume. Sourced by the start scripts. `doctor` reads the reason codes in brackets.
+# Checks and watches the data volume. Sourced by the start script. `doctor` reads the reason codes in brackets.
 # shellcheck shell=sh
 
 # Restores the owner's access to the files below $1, as after a careless copy, and logs whether the volume accepts a write. The server
@@ -24,12 +24,6 @@ record_usage() {
     fi
     sleep 60
   done </dev/null >/dev/null 2>&1 &
-}
-
-# Prints the fault $1 with the command that an operator can run in the container $2. $3 is its reason code.
-describe_damage() {
-  echo "[$3 salvage] $1. No file was changed. Restore it, or start from the remaining files, which may lack data:" \
-    "kubectl exec ${MIDSHIPS_POD_NAME:-POD} -c $2 -- sh /scripts/salvage.sh"
 }
 
 # Waits for as long as the function $1 prints a fault. Unlike an exit, this leaves a container in which the fault can be repaired.

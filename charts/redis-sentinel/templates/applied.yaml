@@ -6,8 +6,8 @@ The name of this file sorts first, so Helm renders it last, and reports an error
 {{- if not .midships.isLive }}
 {{- $objects := list }}
 {{- range list "egress-policy.yaml" "mesh-policy.yaml" "certificate-expiry.yaml" "certificate.yaml" "connection.yaml"
-    "extra-services.yaml" "post-upgrade.yaml" "reconcile.yaml" "receivers.yaml" "recorder.yaml" "backup.yaml" "check.yaml"
-    "configuration.yaml" "hooks.yaml" "metrics.yaml" "monitoring.yaml" "network-policy.yaml" "old-scripts.yaml" "operations.yaml"
+    "extra-services.yaml" "old-scripts.yaml" "post-upgrade.yaml" "reconcile.yaml" "receivers.yaml" "recorder.yaml" "backup.yaml"
+    "check.yaml" "configuration.yaml" "hooks.yaml" "metrics.yaml" "monitoring.yaml" "network-policy.yaml" "operations.yaml"
     "password.yaml" "preflight.yaml" "service-account.yaml" "outside.yaml" "sentinels.yaml" "servers.yaml" "standby.yaml"
     "haproxy.yaml" "nodes.yaml" }}
 {{- range include (print $.Template.BasePath "/" .) $ | splitList "\n---" }}

@@ -56,7 +56,7 @@
 {{- if eq .Values.clusterAutoscaler "Enabled" "Auto" }}
 {{- $sections := pick .Values "server" "sentinels" "haproxy" "brokers" "nameServers" "controllers" "proxy" "console" }}
 {{- range $section := $sections }}
-{{- $_ := set $section.pod "annotations" (merge (dict) $section.pod.annotations (dict $key "home,logs,program,run,temporary,tmp")) }}
+{{- $_ := set $section.pod "annotations" (merge (dict) $section.pod.annotations (dict $key "home,logs,program,run,scripts,temporary,tmp")) }}
 {{- end }}
 {{- end }}
 {{- end }}

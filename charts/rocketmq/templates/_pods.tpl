@@ -143,19 +143,28 @@ spec:
       {{- end }}
 {{- end }}
 
-{{/* The init container that brings the hook program, which speaks TLS for the scripts, and guards the topics in a failover. */}}
+{{/* The init container that copies the pod program into the volume `scripts`. */}}
 {{- define "rocketmq@0.8.0.programContainer" -}}
 - name: program
   image: {{ include "rocketmq@0.8.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
   imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
-  args: ["place", "/midships"]
+  command: ["/midships-pod"]
+  args: ["place", "/scripts"]
+  terminationMessagePolicy: FallbackToLogsOnError
   resources:
-    {{- include "rocketmq@0.8.0.resources" $.Values.hook.resources | nindent 4 }}
+    {{- include "rocketmq@0.8.0.resources" $.resources | nindent 4 }}
   securityContext:
     {{- include "rocketmq@0.8.0.containerSecurityContext" $.security | nindent 4 }}
   volumeMounts:
-    - name: program
-      mountPath: /midships
+    - name: scripts
+      mountPath: /scripts
+    {{- if $.writesPassword }}
+    - name: run
+      mountPath: /run/redis
+    - name: password
+      mountPath: /config/password
+      readOnly: true
+    {{- end }}
 {{- end }}
 
 {{/* The constraints that spread a component over zones, and the user's $.constraints for the pods with $.peers. */}}

@@ -6,10 +6,10 @@ The name of this file sorts first, so Helm renders it last, and reports an error
 {{- if not .midships.isLive }}
 {{- $objects := list }}
 {{- range list "egress-policy.yaml" "mesh-policy.yaml" "certificate-expiry.yaml" "certificate.yaml" "connection.yaml"
-    "extra-services.yaml" "post-upgrade.yaml" "reconcile.yaml" "receivers.yaml" "recorder.yaml" "advertising.yaml" "backup.yaml"
-    "brokers.yaml" "check.yaml" "configuration.yaml" "console.yaml" "controllers.yaml" "hooks.yaml" "keys.yaml" "metrics.yaml"
-    "monitoring.yaml" "name-servers.yaml" "network-policy.yaml" "operations.yaml" "outside.yaml" "proxy.yaml"
-    "service-account.yaml" "transfer.yaml" }}
+    "extra-services.yaml" "old-scripts.yaml" "post-upgrade.yaml" "reconcile.yaml" "receivers.yaml" "recorder.yaml"
+    "advertising.yaml" "backup.yaml" "brokers.yaml" "check.yaml" "configuration.yaml" "console.yaml" "controllers.yaml"
+    "hooks.yaml" "keys.yaml" "metrics.yaml" "monitoring.yaml" "name-servers.yaml" "network-policy.yaml" "operations.yaml"
+    "outside.yaml" "proxy.yaml" "service-account.yaml" "transfer.yaml" }}
 {{- range include (print $.Template.BasePath "/" .) $ | splitList "\n---" }}
 {{- if and (contains "\nmetadata:\n" .) (not (contains "\n    helm.sh/hook:" .)) }}
 {{- $words := list (regexFind `(?m)^apiVersion: .+` .) (regexFind `(?m)^kind: .+` .) (regexFind `(?m)^  name: .+` .) }}

@@ -21,17 +21,20 @@
 {{- /* Some images let only the brokers' user read RocketMQ. */}}
 {{- $broker := (include "rocketmq@0.8.0.brokerTemplate" (merge (dict "group" 0 "number" 0) .) | fromYaml).spec }}
 {{- $_ := set $pod "securityContext" $broker.securityContext }}
+{{- range $broker.initContainers }}
+{{- if eq .name "program" }}{{ $_ := set $pod "initContainers" (append $pod.initContainers .) }}{{ end }}
+{{- end }}
 {{- range prepend $pod.initContainers $hook }}
 {{- $_ := set . "securityContext" (first $broker.containers).securityContext }}
 {{- end }}
-{{- $_ := set $pod "volumes" (concat $pod.volumes (list (dict "name" "home" "emptyDir" (dict))
-        (dict "name" "scripts" "configMap" (dict "name" (print (include "rocketmq@0.8.0.fullName" .) "-scripts"))))) }}
+{{- $_ := set $pod "volumes" (concat $pod.volumes (list (dict "name" "home" "emptyDir" (dict)) (dict "name" "scripts" "emptyDir" (dict)))) }}
 {{- $_ := set $hook "volumeMounts" (concat $hook.volumeMounts
       (list (dict "name" "home" "mountPath" "/var/rocketmq") (dict "name" "scripts" "mountPath" "/scripts" "readOnly" true))) }}
 {{- $limit := dict "resourceFieldRef" (dict "resource" "limits.ephemeral-storage" "divisor" "1") }}
 {{- $_ := set $hook "env" (append $hook.env (dict "name" "MIDSHIPS_EPHEMERAL_STORAGE" "valueFrom" $limit)) }}
 {{- range (first $broker.containers).env }}
-{{- if has .name (list "MIDSHIPS_HEAP_MEGABYTES" "MIDSHIPS_DIRECT_MEMORY_MEGABYTES" "MIDSHIPS_JVM_OPTIONS" "JAVA_HOME" "JAVA_TOOL_OPTIONS" "ROCKETMQ_HOME") }}
+{{- if has .name (list "MIDSHIPS_HEAP_MEGABYTES" "MIDSHIPS_DIRECT_MEMORY_MEGABYTES" "MIDSHIPS_OVERHEAD_MEGABYTES"
+      "MIDSHIPS_JVM_OPTIONS" "JAVA_HOME" "JAVA_TOOL_OPTIONS" "ROCKETMQ_HOME") }}
 {{- $_ := set $hook "env" (append $hook.env .) }}
 {{- end }}
 {{- end }}

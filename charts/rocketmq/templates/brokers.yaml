@@ -13,7 +13,6 @@
 {{- $role := include "rocketmq@0.8.0.brokerRole" (dict "root" $ "number" $number) }}
 {{- $label := include "rocketmq@0.8.0.brokerLabel" (dict "root" $ "number" $number) }}
 {{- $port := include "rocketmq@0.8.0.brokerPort" (dict "root" $ "group" $group "number" $number) | int }}
-{{- $startsClosed := and (eq $number 0) (eq $.Values.brokers.replication "Synchronous") (gt (int $.Values.brokers.replicasPerGroup) 0) (not $.Values.controllers.enabled) }}
     metadata:
       labels:
         {{- include "rocketmq@0.8.0.podLabels" $ | nindent 8 }}
@@ -46,12 +45,8 @@
       {{- include "rocketmq@0.8.0.resolveSecurity" $security }}
       securityContext:
         {{- include "rocketmq@0.8.0.podSecurityContext" $security | nindent 8 }}
-      {{- $owned := eq $.Values.brokers.storage.mode "HostPath" }}
-      {{- $balanced := eq (toString $.Values.outside.advertise) "LoadBalancer" }}
-      {{- $hasProgram := or $.Values.tls.secretName $.Values.controllers.enabled }}
-      {{- if or $owned $balanced $hasProgram }}
       initContainers:
-        {{- if $balanced }}
+        {{- if eq (toString $.Values.outside.advertise) "LoadBalancer" }}
         - name: address
           image: {{ include "rocketmq@0.8.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
           imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
@@ -71,23 +66,16 @@
               mountPath: /var/run/secrets/kubernetes.io/serviceaccount
               readOnly: true
         {{- end }}
-        {{- if $owned }}
+        {{- if eq $.Values.brokers.storage.mode "HostPath" }}
         {{- include "rocketmq@0.8.0.ownerContainer" (merge (dict
                 "ownerImage" (include "rocketmq@0.8.0.image" (dict "root" $ "image" $.Values.brokers.image))
                 "pullPolicy" $.Values.brokers.image.pullPolicy "resources" $.Values.brokers.resources "user" 3000
                 "security" $security) $) | nindent 8 }}
         {{- end }}
-        {{- if $hasProgram }}
-        {{- include "rocketmq@0.8.0.programContainer" (merge (dict "security" $security) $) | nindent 8 }}
-        {{- end }}
-      {{- end }}
-      {{- if and $.Values.brokers.pod.initContainers (not (or $owned $balanced $hasProgram)) }}
-      initContainers:
-      {{- end }}
+        {{- include "rocketmq@0.8.0.programContainer" (merge (dict "resources" $.Values.brokers.resources "security" $security) $) | nindent 8 }}
         {{- range $.Values.brokers.pod.initContainers }}
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
-
       {{- $strict := $.Values.brokers.pod.antiAffinity }}
       {{- if $.Values.brokers.pod.affinity }}
       affinity:
@@ -146,16 +134,25 @@
         - name: broker
           image: {{ include "rocketmq@0.8.0.image" (dict "root" $ "image" $.Values.brokers.image) | quote }}
           imagePullPolicy: {{ $.Values.brokers.image.pullPolicy }}
-          command: ["sh", "/scripts/broker.sh"]
-          lifecycle:
-            preStop:
-              exec:
-                command: ["sh", "/scripts/drain.sh"]
+          command: ["/scripts/midships-pod", "run", "broker"]
           env:
+            - name: MIDSHIPS_ROLE
+              value: broker
+            # As rendered, so that a pod notices when it was copied to another namespace.
+            - name: MIDSHIPS_NAMESPACE
+              value: {{ $.Release.Namespace | quote }}
+            - name: MIDSHIPS_SERVER_PORT
+              value: "{{ $port }}"
+            - name: MIDSHIPS_STATUS_PORT
+              value: "{{ sub $port 1 }}"
+            - name: MIDSHIPS_STARTUP_SECONDS
+              value: "{{ int $.Values.brokers.pod.startupSeconds }}"
             - name: MIDSHIPS_HEAP_MEGABYTES
               value: {{ include "rocketmq@0.8.0.heap.brokers" $ | quote }}
             - name: MIDSHIPS_DIRECT_MEMORY_MEGABYTES
               value: {{ include "rocketmq@0.8.0.directMemory.brokers" $ | quote }}
+            - name: MIDSHIPS_OVERHEAD_MEGABYTES
+              value: "160"
             {{- $advertise := $.Values.outside.advertise | default "ClusterDNS" }}
             {{- if eq $advertise "NodeIP" }}
             - name: MIDSHIPS_HOST
@@ -193,10 +190,6 @@
             - name: MIDSHIPS_BROKER_ID
               value: {{ $number | quote }}
             {{- end }}
-            {{- if $startsClosed }}
-            - name: MIDSHIPS_STARTS_CLOSED
-              value: "yes"
-            {{- end }}
             - name: MIDSHIPS_DRAIN_SECONDS
               value: {{ include "rocketmq@0.8.0.drainSeconds" $ | quote }}
             - name: MIDSHIPS_POD_NAME
@@ -229,37 +222,22 @@
             - name: metrics
               containerPort: 5557
             {{- end }}
-          startupProbe:
-            {{- if $startsClosed }}
-            exec:
-              command: ["sh", "/scripts/opening.sh"]
-            periodSeconds: 1
-            timeoutSeconds: 60
-            failureThreshold: {{ mul 2 (div (add (int $.Values.brokers.pod.startupSeconds) 31) 2) }}
-            {{- else if or (eq $number 0) $.Values.controllers.enabled }}
-            exec:
-              command: ["sh", "/scripts/opening.sh"]
-            periodSeconds: 1
-            timeoutSeconds: 60
-            failureThreshold: {{ mul 5 (div (add (int $.Values.brokers.pod.startupSeconds) 4) 5) }}
-            {{- else }}
-            tcpSocket:
-              port: {{ $port }}
-            periodSeconds: 1
-            failureThreshold: {{ mul 5 (div (add (int $.Values.brokers.pod.startupSeconds) 4) 5) }}
-            {{- end }}
+            - name: status
+              containerPort: {{ sub $port 1 }}
           readinessProbe:
-            tcpSocket:
-              port: {{ $port }}
+            httpGet:
+              path: /ready
+              port: status
             {{- with $.Values.brokers.pod.readinessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 5 "timeoutSeconds" 5) | toYaml | nindent 12 }}
             {{- else }}
-            periodSeconds: 5
+            periodSeconds: 1
             timeoutSeconds: 5
             {{- end }}
           livenessProbe:
-            tcpSocket:
-              port: {{ $port }}
+            httpGet:
+              path: /alive
+              port: status
             {{- with $.Values.brokers.pod.livenessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 6) | toYaml | nindent 12 }}
             {{- else }}
@@ -297,11 +275,6 @@
               mountPath: /config/tls
               readOnly: true
             {{- end }}
-            {{- if or $.Values.tls.secretName $.Values.controllers.enabled }}
-            - name: program
-              mountPath: /midships
-              readOnly: true
-            {{- end }}
             {{- with $.Values.brokers.pod.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -314,8 +287,8 @@
         - name: temporary
           emptyDir: {}
         - name: scripts
-          configMap:
-            name: {{ include "rocketmq@0.8.0.fullName" $ }}-scripts
+          emptyDir:
+            sizeLimit: 128Mi
         - name: name-servers
           configMap:
             name: {{ include "rocketmq@0.8.0.fullName" $ }}-brokers
@@ -341,11 +314,6 @@
               - key: tls.key
                 path: tls.key
 
-        {{- end }}
-        {{- if or $.Values.tls.secretName $.Values.controllers.enabled }}
-        - name: program
-          emptyDir:
-            sizeLimit: 256Mi
         {{- end }}
         {{- include "rocketmq@0.8.0.dataVolume" (merge (dict "hostPath" $.Values.brokers.storage.hostPath
                 "mode" $.Values.brokers.storage.mode "size" $.Values.brokers.storage.size) $) }}
@@ -411,6 +379,9 @@ spec:
     - name: fast
       port: {{ sub $port 2 }}
       targetPort: {{ sub $port 2 }}
+    - name: status
+      port: {{ sub $port 1 }}
+      targetPort: {{ sub $port 1 }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet

@@ -1,5 +1,5 @@
 {{- include "rocketmq@0.8.0.prepare" . -}}
-{{/* The scripts of the pods, and what brokers read at start. */}}
+{{/* What brokers read at start. */}}
 {{/* What brokers read at start: takes the root with `online` in it, false to leave out what a running broker takes too. */}}
 {{- define "rocketmq@0.8.0.brokerConfiguration" }}
 {{- $megabytes := int .Values.brokers.commitLogFileMegabytes }}
@@ -64,82 +64,13 @@ updateNameServerAddrPeriod=3000
 enableShutdownGracefully=true
 shutdownWaitTimeSeconds=2
 {{- end }}
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  {{- include "rocketmq@0.8.0.metadata" (merge (dict "name" (print (include "rocketmq@0.8.0.fullName" $) "-scripts")) $) | nindent 2 }}
-data:
-  namespace: {{ .Release.Namespace | quote }}
-  {{- include "rocketmq@0.8.0.pinFiles" . | nindent 2 }}
-  absence.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/absence.sh" | trimSuffix "\n") "    ${1}" }}
-  asking.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/asking.sh" | trimSuffix "\n") "    ${1}" }}
-  broker.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/broker.sh" | trimSuffix "\n") "    ${1}" }}
-  cli.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/cli.sh" | trimSuffix "\n") "    ${1}" }}
-  continuity.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/continuity.sh" | trimSuffix "\n") "    ${1}" }}
-  controller.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/controller.sh" | trimSuffix "\n") "    ${1}" }}
-  credentials.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/credentials.sh" | trimSuffix "\n") "    ${1}" }}
-  damage.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/damage.sh" | trimSuffix "\n") "    ${1}" }}
-  drain.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/drain.sh" | trimSuffix "\n") "    ${1}" }}
-  empty-master.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/empty-master.sh" | trimSuffix "\n") "    ${1}" }}
-  epoch.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/epoch.sh" | trimSuffix "\n") "    ${1}" }}
-  java.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/java.sh" | trimSuffix "\n") "    ${1}" }}
-  memory.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/memory.sh" | trimSuffix "\n") "    ${1}" }}
-  mode.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/mode.sh" | trimSuffix "\n") "    ${1}" }}
-  name-server.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/name-server.sh" | trimSuffix "\n") "    ${1}" }}
-  namespace.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/namespace.sh" | trimSuffix "\n") "    ${1}" }}
-  opening.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/opening.sh" | trimSuffix "\n") "    ${1}" }}
-  pause.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/pause.sh" | trimSuffix "\n") "    ${1}" }}
-  pins.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/pins.sh" | trimSuffix "\n") "    ${1}" }}
-  orders.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/orders.sh" | trimSuffix "\n") "    ${1}" }}
-  outdated.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/outdated.sh" | trimSuffix "\n") "    ${1}" }}
-  programs.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/programs.sh" | trimSuffix "\n") "    ${1}" }}
-  proxy.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/proxy.sh" | trimSuffix "\n") "    ${1}" }}
-  registration.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/registration.sh" | trimSuffix "\n") "    ${1}" }}
-  remoting.bash: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/remoting.bash" | trimSuffix "\n") "    ${1}" }}
-  remoting.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/remoting.sh" | trimSuffix "\n") "    ${1}" }}
-  salvage.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/salvage.sh" | trimSuffix "\n") "    ${1}" }}
-  start-without.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/start-without.sh" | trimSuffix "\n") "    ${1}" }}
-  store.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/store.sh" | trimSuffix "\n") "    ${1}" }}
-  tables.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/tables.sh" | trimSuffix "\n") "    ${1}" }}
-  volume.sh: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/volume.sh" | trimSuffix "\n") "    ${1}" }}
 {{- if .Values.brokers.enabled }}
----
 apiVersion: v1
 kind: ConfigMap
 metadata:
   {{- include "rocketmq@0.8.0.metadata" (merge (dict "name" (print (include "rocketmq@0.8.0.fullName" $) "-brokers")) $) | nindent 2 }}
 data:
+  {{- include "rocketmq@0.8.0.pinFiles" . | nindent 2 }}
   name-servers: {{ include "rocketmq@0.8.0.brokerNameServerList" . | quote }}
   # The hosts of all that may be masters, with their ports where those are not the usual one: a master is only drained while that of
   # another group takes messages.

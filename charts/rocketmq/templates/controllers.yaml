@@ -1,6 +1,6 @@
 {{- include "rocketmq@0.8.0.prepare" . -}}
 {{/* The controllers: a Service of each of them, a headless one, a PodDisruptionBudget and a StatefulSet. */}}
-{{/* What a controller reads at start, but who it is: that its start script knows. */}}
+{{/* What a controller reads at start, but who it is: that its pod program knows. */}}
 {{- define "rocketmq@0.8.0.controllerConfiguration" }}
 {{- $set := printf "%s-controller" (include "rocketmq@0.8.0.fullName" .) }}
 {{- $peers := list }}
@@ -146,32 +146,42 @@ spec:
       {{- include "rocketmq@0.8.0.resolveSecurity" $security }}
       securityContext:
         {{- include "rocketmq@0.8.0.podSecurityContext" $security | nindent 8 }}
-      {{- if eq $.Values.controllers.storage.mode "HostPath" }}
       initContainers:
+        {{- if eq $.Values.controllers.storage.mode "HostPath" }}
         {{- include "rocketmq@0.8.0.ownerContainer" (merge (dict
                 "ownerImage" (include "rocketmq@0.8.0.image" (dict "root" $ "image" $.Values.controllers.image))
                 "pullPolicy" $.Values.controllers.image.pullPolicy "resources" $.Values.controllers.resources "user" 3000
                 "security" $security) $) | nindent 8 }}
-      {{- end }}
-      {{- if and $.Values.controllers.pod.initContainers (ne $.Values.controllers.storage.mode "HostPath") }}
-      initContainers:
-      {{- end }}
+        {{- end }}
+        {{- include "rocketmq@0.8.0.programContainer" (merge (dict "resources" $.Values.controllers.resources "security" $security) $) | nindent 8 }}
         {{- range $.Values.controllers.pod.initContainers }}
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
-
       {{- include "rocketmq@0.8.0.affinity" (merge (dict "peers" "midships/component: controller" "pod" $.Values.controllers.pod) $) }}
       terminationGracePeriodSeconds: {{ default 60 (int .Values.controllers.pod.terminationGracePeriodSeconds) }}
       containers:
         - name: controller
           image: {{ include "rocketmq@0.8.0.image" (dict "root" . "image" .Values.controllers.image) | quote }}
           imagePullPolicy: {{ .Values.controllers.image.pullPolicy }}
-          command: ["sh", "/scripts/controller.sh"]
+          command: ["/scripts/midships-pod", "run", "controller"]
           env:
+            - name: MIDSHIPS_ROLE
+              value: controller
+            # As rendered, so that a pod notices when it was copied to another namespace.
+            - name: MIDSHIPS_NAMESPACE
+              value: {{ $.Release.Namespace | quote }}
+            - name: MIDSHIPS_SERVER_PORT
+              value: "9878"
+            - name: MIDSHIPS_STATUS_PORT
+              value: "{{ sub 9878 1 }}"
+            - name: MIDSHIPS_STARTUP_SECONDS
+              value: "{{ int $.Values.controllers.pod.startupSeconds }}"
             - name: MIDSHIPS_HEAP_MEGABYTES
-              value: {{ include "rocketmq@0.8.0.heap.controllers" . | quote }}
+              value: {{ include "rocketmq@0.8.0.heap.controllers" $ | quote }}
             - name: MIDSHIPS_DIRECT_MEMORY_MEGABYTES
-              value: {{ include "rocketmq@0.8.0.directMemory.controllers" . | quote }}
+              value: {{ include "rocketmq@0.8.0.directMemory.controllers" $ | quote }}
+            - name: MIDSHIPS_OVERHEAD_MEGABYTES
+              value: "96"
             - name: MIDSHIPS_CONSENSUS
               value: {{ .Values.controllers.consensus }}
             - name: MIDSHIPS_DOMAIN
@@ -204,23 +214,22 @@ spec:
             - name: metrics
               containerPort: 5557
             {{- end }}
-          startupProbe:
-            tcpSocket:
-              port: 9878
-            periodSeconds: 5
-            failureThreshold: {{ div (add (int $.Values.controllers.pod.startupSeconds) 4) 5 }}
+            - name: status
+              containerPort: {{ sub 9878 1 }}
           readinessProbe:
-            tcpSocket:
-              port: 9878
+            httpGet:
+              path: /ready
+              port: status
             {{- with $.Values.controllers.pod.readinessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 5 "timeoutSeconds" 5) | toYaml | nindent 12 }}
             {{- else }}
-            periodSeconds: 5
+            periodSeconds: 1
             timeoutSeconds: 5
             {{- end }}
           livenessProbe:
-            tcpSocket:
-              port: 9878
+            httpGet:
+              path: /alive
+              port: status
             {{- with $.Values.controllers.pod.livenessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 6) | toYaml | nindent 12 }}
             {{- else }}
@@ -265,8 +274,8 @@ spec:
         - name: temporary
           emptyDir: {}
         - name: scripts
-          configMap:
-            name: {{ include "rocketmq@0.8.0.fullName" $ }}-scripts
+          emptyDir:
+            sizeLimit: 128Mi
         - name: configuration
           configMap:
             name: {{ include "rocketmq@0.8.0.fullName" $ }}-controller

@@ -247,6 +247,14 @@ rules:
   {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
   {{- $_ := set $rendering "disabledJobs" . }}
   {{- end }}
+  {{- if not $.midships.isLive }}
+  {{- $_ := set $rendering "oldScripts" (print $name "-scripts") }}
+  # To keep the scripts of pods of 0.7 and older from being pruned.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-scripts"]
+    verbs: [get, patch]
+  {{- end }}
   # To keep an apply without hooks from deleting a StatefulSet that has not been drained.
   - apiGroups: [apps]
     resources: [statefulsets]

@@ -24,32 +24,42 @@
       {{- include "rocketmq@0.8.0.resolveSecurity" $security }}
       securityContext:
         {{- include "rocketmq@0.8.0.podSecurityContext" $security | nindent 8 }}
-      {{- if eq $.Values.nameServers.storage.mode "HostPath" }}
       initContainers:
+        {{- if eq $.Values.nameServers.storage.mode "HostPath" }}
         {{- include "rocketmq@0.8.0.ownerContainer" (merge (dict
                 "ownerImage" (include "rocketmq@0.8.0.image" (dict "root" $ "image" $.Values.nameServers.image))
                 "pullPolicy" $.Values.nameServers.image.pullPolicy "resources" $.Values.nameServers.resources "user" 3000
                 "security" $security) $) | nindent 8 }}
-      {{- end }}
-      {{- if and $.Values.nameServers.pod.initContainers (ne $.Values.nameServers.storage.mode "HostPath") }}
-      initContainers:
-      {{- end }}
+        {{- end }}
+        {{- include "rocketmq@0.8.0.programContainer" (merge (dict "resources" $.Values.nameServers.resources "security" $security) $) | nindent 8 }}
         {{- range $.Values.nameServers.pod.initContainers }}
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
-
       {{- include "rocketmq@0.8.0.affinity" (merge (dict "peers" "midships/component: name-server" "pod" $.Values.nameServers.pod) $) }}
       terminationGracePeriodSeconds: {{ default 60 (int .Values.nameServers.pod.terminationGracePeriodSeconds) }}
       containers:
         - name: name-server
           image: {{ include "rocketmq@0.8.0.image" (dict "root" . "image" .Values.nameServers.image) | quote }}
           imagePullPolicy: {{ .Values.nameServers.image.pullPolicy }}
-          command: ["sh", "/scripts/name-server.sh"]
+          command: ["/scripts/midships-pod", "run", "name-server"]
           env:
+            - name: MIDSHIPS_ROLE
+              value: name-server
+            # As rendered, so that a pod notices when it was copied to another namespace.
+            - name: MIDSHIPS_NAMESPACE
+              value: {{ $.Release.Namespace | quote }}
+            - name: MIDSHIPS_SERVER_PORT
+              value: "9876"
+            - name: MIDSHIPS_STATUS_PORT
+              value: "{{ sub 9876 1 }}"
+            - name: MIDSHIPS_STARTUP_SECONDS
+              value: "{{ int $.Values.nameServers.pod.startupSeconds }}"
             - name: MIDSHIPS_HEAP_MEGABYTES
-              value: {{ include "rocketmq@0.8.0.heap.nameServers" . | quote }}
+              value: {{ include "rocketmq@0.8.0.heap.nameServers" $ | quote }}
             - name: MIDSHIPS_DIRECT_MEMORY_MEGABYTES
-              value: {{ include "rocketmq@0.8.0.directMemory.nameServers" . | quote }}
+              value: {{ include "rocketmq@0.8.0.directMemory.nameServers" $ | quote }}
+            - name: MIDSHIPS_OVERHEAD_MEGABYTES
+              value: "72"
             {{- with .Values.nameServers.configuration }}
             {{- $lines := list }}
             {{- range $key, $value := . }}
@@ -80,23 +90,22 @@
           ports:
             - name: name-server
               containerPort: 9876
-          startupProbe:
-            tcpSocket:
-              port: 9876
-            periodSeconds: 1
-            failureThreshold: {{ mul 5 (div (add (int $.Values.nameServers.pod.startupSeconds) 4) 5) }}
+            - name: status
+              containerPort: {{ sub 9876 1 }}
           readinessProbe:
-            tcpSocket:
-              port: 9876
+            httpGet:
+              path: /ready
+              port: status
             {{- with $.Values.nameServers.pod.readinessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 5 "timeoutSeconds" 5) | toYaml | nindent 12 }}
             {{- else }}
-            periodSeconds: 5
+            periodSeconds: 1
             timeoutSeconds: 5
             {{- end }}
           livenessProbe:
-            tcpSocket:
-              port: 9876
+            httpGet:
+              path: /alive
+              port: status
             {{- with $.Values.nameServers.pod.livenessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 6) | toYaml | nindent 12 }}
             {{- else }}
@@ -138,8 +147,8 @@
         - name: temporary
           emptyDir: {}
         - name: scripts
-          configMap:
-            name: {{ include "rocketmq@0.8.0.fullName" $ }}-scripts
+          emptyDir:
+            sizeLimit: 128Mi
         {{- with $.Values.tls.secretName }}
         - name: certificates
           secret:

@@ -33,7 +33,7 @@ spec:
         - port: 9880
         - port: 8081
         - port: 8080
-    # The HA port sends every message, without authentication.
+    # The HA port sends every message, without authentication. The status port tells starting peers how new a volume is.
     - from:
         - podSelector:
             matchLabels:
@@ -44,6 +44,7 @@ spec:
               midships/metrics: {{ include "rocketmq@0.8.0.fullName" . }}-recorder
       ports:
         - port: {{ ternary "replication" 10912 $.Values.outside.nodePorts }}
+        - port: status
     # Brokers, proxies, consoles and hook Jobs of other releases, which may share the name servers, whatever the clients are.
     - from:
         - namespaceSelector: {{ include "rocketmq@0.8.0.admittedNamespaces" . }}

@@ -171,9 +171,7 @@ rules:
   {{- $disabled := list }}
   {{- $isNewChart := false }}
   {{- with dig "data" "desired.json" "" $.midships.installed }}{{ $isNewChart = ne (fromJson .).chartVersion "0.8.0" }}{{ end }}
-  {{- $rendering := dict
-      "keepsPods" (or $isOffline $isNewChart (eq $.Values.brokers.storage.mode "EmptyDir") $.Values.tls.secretName
-        (eq (toString $.Values.outside.advertise) "LoadBalancer") | empty | not) }}
+  {{- $rendering := dict "keepsPods" (or $isOffline $isNewChart (eq $.Values.brokers.storage.mode "EmptyDir") true | empty | not) }}
   {{- if $rendering.keepsPods }}
   # To label pods as up to date when only the chart has changed, or after a resize.
   - apiGroups: [apps]
@@ -228,6 +226,14 @@ rules:
   {{- end }}
   {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
   {{- $_ := set $rendering "disabledJobs" . }}
+  {{- end }}
+  {{- if not $.midships.isLive }}
+  {{- $_ := set $rendering "oldScripts" (print $name "-scripts") }}
+  # To delete the scripts of pods of 0.7 and older once none is left.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-scripts"]
+    verbs: [get, delete]
   {{- end }}
   # To keep an apply without hooks from deleting a StatefulSet that has not been drained.
   - apiGroups: [apps]

@@ -33,6 +33,7 @@ metadata:
   {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "proxy" "name" $name) $) | nindent 2 }}
 data:
   name-servers: {{ include "rocketmq@0.8.0.nameServerList" . | quote }}
+  {{- include "rocketmq@0.8.0.pinFiles" . | nindent 2 }}
   rmq-proxy.json: |
     {{- include "rocketmq@0.8.0.proxyConfiguration" . | nindent 4 }}
 ---
@@ -107,34 +108,38 @@ spec:
       {{- include "rocketmq@0.8.0.resolveSecurity" $security }}
       securityContext:
         {{- include "rocketmq@0.8.0.podSecurityContext" $security | nindent 8 }}
-      {{- if $.Values.tls.secretName }}
       initContainers:
-        {{- include "rocketmq@0.8.0.programContainer" (merge (dict "security" $security) $) | nindent 8 }}
-      {{- end }}
-      {{- if and $.Values.proxy.pod.initContainers (not $.Values.tls.secretName) }}
-      initContainers:
-      {{- end }}
+        {{- include "rocketmq@0.8.0.programContainer" (merge (dict "resources" $.Values.proxy.resources "security" $security) $) | nindent 8 }}
         {{- range $.Values.proxy.pod.initContainers }}
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
-
       {{- include "rocketmq@0.8.0.affinity" (merge (dict "peers" "midships/component: proxy" "pod" $.Values.proxy.pod) $) }}
       terminationGracePeriodSeconds: {{ default 60 (int .Values.proxy.pod.terminationGracePeriodSeconds) }}
       containers:
         - name: proxy
           image: {{ include "rocketmq@0.8.0.image" (dict "root" . "image" .Values.proxy.image) | quote }}
           imagePullPolicy: {{ .Values.proxy.image.pullPolicy }}
-          command: ["sh", "/scripts/proxy.sh"]
-          lifecycle:
-            preStop:
-              exec:
-                # Until no node sends anybody here any more.
-                command: ["sleep", "10"]
+          command: ["/scripts/midships-pod", "run", "proxy"]
           env:
+            - name: MIDSHIPS_ROLE
+              value: proxy
+            # As rendered, so that a pod notices when it was copied to another namespace.
+            - name: MIDSHIPS_NAMESPACE
+              value: {{ $.Release.Namespace | quote }}
+            - name: MIDSHIPS_SERVER_PORT
+              value: "8081"
+            - name: MIDSHIPS_STATUS_PORT
+              value: "{{ sub 8080 1 }}"
+            - name: MIDSHIPS_STARTUP_SECONDS
+              value: "{{ int $.Values.proxy.pod.startupSeconds }}"
             - name: MIDSHIPS_HEAP_MEGABYTES
-              value: {{ include "rocketmq@0.8.0.heap.proxy" . | quote }}
+              value: {{ include "rocketmq@0.8.0.heap.proxy" $ | quote }}
             - name: MIDSHIPS_DIRECT_MEMORY_MEGABYTES
-              value: {{ include "rocketmq@0.8.0.directMemory.proxy" . | quote }}
+              value: {{ include "rocketmq@0.8.0.directMemory.proxy" $ | quote }}
+            - name: MIDSHIPS_OVERHEAD_MEGABYTES
+              value: "160"
+            - name: MIDSHIPS_LEAVE_SECONDS
+              value: "10"
             - name: MIDSHIPS_CLUSTER
               value: {{ include "rocketmq@0.8.0.clusterName" . | quote }}
             - name: MIDSHIPS_PATIENCE_SECONDS
@@ -167,23 +172,22 @@ spec:
             - name: metrics
               containerPort: 5557
             {{- end }}
-          startupProbe:
-            tcpSocket:
-              port: 8081
-            periodSeconds: 5
-            failureThreshold: {{ div (add (int $.Values.proxy.pod.startupSeconds) 4) 5 }}
+            - name: status
+              containerPort: {{ sub 8080 1 }}
           readinessProbe:
-            tcpSocket:
-              port: 8081
+            httpGet:
+              path: /ready
+              port: status
             {{- with $.Values.proxy.pod.readinessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 5 "timeoutSeconds" 5) | toYaml | nindent 12 }}
             {{- else }}
-            periodSeconds: 5
+            periodSeconds: 1
             timeoutSeconds: 5
             {{- end }}
           livenessProbe:
-            tcpSocket:
-              port: 8081
+            httpGet:
+              path: /alive
+              port: status
             {{- with $.Values.proxy.pod.livenessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 6) | toYaml | nindent 12 }}
             {{- else }}
@@ -216,11 +220,6 @@ spec:
               mountPath: /config/tls
               readOnly: true
             {{- end }}
-            {{- if $.Values.tls.secretName }}
-            - name: program
-              mountPath: /midships
-              readOnly: true
-            {{- end }}
             {{- with $.Values.proxy.pod.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -233,8 +232,8 @@ spec:
         - name: temporary
           emptyDir: {}
         - name: scripts
-          configMap:
-            name: {{ include "rocketmq@0.8.0.fullName" $ }}-scripts
+          emptyDir:
+            sizeLimit: 128Mi
         - name: configuration
           configMap:
             name: {{ include "rocketmq@0.8.0.fullName" $ }}-proxy
@@ -266,11 +265,6 @@ spec:
               - key: tls.key
                 path: tls.key
 
-        {{- end }}
-        {{- if $.Values.tls.secretName }}
-        - name: program
-          emptyDir:
-            sizeLimit: 256Mi
         {{- end }}
         {{- with $.Values.proxy.pod.volumes }}
         {{- toYaml . | nindent 8 }}

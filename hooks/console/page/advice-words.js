@@ -177,6 +177,10 @@ export const ADVICE = [
   ["Do not restart it: recent data may exist only in memory. Its log gives the cause.", "请勿重启：最近的数据可能仅存在于内存中。原因见其日志。"],
   ["Its log gives the cause.", "原因见其日志。"],
   ["Restore a replica.", "恢复一个副本。"],
+  [
+    "Restore a replica. To take sends until then, of which only this master has a copy, run this command.",
+    "恢复一个副本。如需在此之前继续接收消息（这些消息只保存在该主节点上），请运行此命令。",
+  ],
   ["Its log names the pods that it waits for, after about a minute.", "约一分钟后，其日志会列出它所等待的 Pod。"],
   [
     "Its log gives the reason. If that is a password that was changed by hand, run `reconcile`.",

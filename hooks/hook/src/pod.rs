@@ -1,4 +1,4 @@
-//! The `midships-pod` program, the first process of the Redis charts' containers. It is in this package so that whatever builds or
+//! The `midships-pod` program, the first process of the Redis and RocketMQ containers. It is in this package so that whatever builds or
 //! installs the hook also yields the other binary of its image.
 
 use std::process::ExitCode;

@@ -1,6 +1,6 @@
 //! The commands that run in a server's container.
 //!
-//! Redis pods have the program `midships-pod`, and their image may lack a shell. RocketMQ pods, and Redis pods of chart 0.7 or older, have
+//! Redis and RocketMQ pods have the program `midships-pod`, and a Redis image may lack a shell. The pods of chart 0.7 or older have
 //! shell scripts instead. One release can have both kinds during an upgrade, so each pod is judged by itself.
 
 use k8s_openapi::api::core::v1::Pod;

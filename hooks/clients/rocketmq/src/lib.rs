@@ -11,6 +11,7 @@
 //! Start with [`Request`], which lists the admin requests, and [`Client::call`]. [`MessageRequest`]
 //! finds and resends stored messages, and [`follower`] streams a broker's commit log.
 
+pub mod accounts;
 pub mod answer;
 pub mod client;
 pub mod commit_log;
@@ -30,6 +31,7 @@ pub mod properties;
 pub mod recording;
 pub mod replication;
 pub mod request;
+pub mod settings;
 mod store_reports;
 pub mod system;
 pub mod timers;

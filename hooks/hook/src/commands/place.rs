@@ -1,4 +1,4 @@
-//! `place`: copies this program into a pod, for scripts that need a TLS client.
+//! `place`: copies this program into a pod, for Jobs that run it in a server's image.
 
 use std::path::Path;
 

@@ -84,6 +84,12 @@ pub(crate) fn clear(
             }
         }
     }
+    // A master that waits for a replica has no producers to move.
+    let affected = affected.filter(|master| {
+        !view
+            .settings(&master.address)
+            .is_ok_and(|it| it.awaits_replica())
+    });
     for other in brokers
         .iter()
         .filter(|other| affected.is_some_and(|master| other.is_master() && other.pod != master.pod))
@@ -91,7 +97,7 @@ pub(crate) fn clear(
         let settings = view
             .settings(&other.address)
             .map_err(|unanswered| format!("broker {}: {}", other.pod, unanswered.why))?;
-        if !settings.is_open() {
+        if !settings.takes_sends() {
             return Err(format!("broker {} is read-only", other.pod));
         }
     }

@@ -66,7 +66,7 @@ impl ScaleInSafeguards {
     ) -> Result<Option<Problem>, RequestFailure> {
         let is_writable = |broker: &&Broker| {
             view.settings(&broker.address)
-                .is_ok_and(|found| found.is_open() && found.check_master(broker).is_ok())
+                .is_ok_and(|found| found.takes_sends() && found.check_master(broker).is_ok())
         };
         let writable: Vec<&Broker> = self.remaining.iter().filter(is_writable).collect();
         for master in removed {

@@ -7,6 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_kubernetes::inventory::ReleaseInventory;
 use midships_client_kubernetes::{self as kubernetes, pinning};
+pub use midships_client_rocketmq::settings::{
+    ALONE, ID_SETTING, OPEN, PERMISSION_SETTING, READ_ONLY, REFUSE_UNTIL_SETTING,
+    UNTIL_REPLICA_RETURNS,
+};
+pub(crate) use midships_client_rocketmq::settings::{ROLE_SETTING, SYNCHRONOUS};
 use midships_client_rocketmq::{
     self as rocketmq, ClusterInfo, ConsumeStatistics, ConsumerConnections, ConsumerOffsets,
     MasterElectionState, ProductVersion, Reply, Request, SubscriptionGroup, TimerMetrics,
@@ -26,30 +31,8 @@ use crate::query::{Answer, Query};
 /// The broker's setting that holds its name server list.
 pub const NAME_SERVER_SETTING: &str = "namesrvAddr";
 
-/// The broker setting with its permission bits: read (4) and write (2).
-pub const PERMISSION_SETTING: &str = "brokerPermission";
-
-/// The broker setting with its ID, whether configured or assigned by the controllers.
-pub const ID_SETTING: &str = "brokerId";
-
 /// The broker setting that makes sends wait for all in-sync replicas, in controller mode.
 pub const ALL_IN_SYNC_SETTING: &str = "allAckInSyncStateSet";
-
-/// The broker setting that rejects sends until a Unix time in milliseconds, on the broker's clock.
-///
-/// The permission alone is not enough, because the broker still serves producers with stale routes.
-pub const REFUSE_UNTIL_SETTING: &str = "startAcceptSendRequestTimeStamp";
-
-/// The broker setting with its role: replica, or master with synchronous or asynchronous
-/// replication.
-pub(crate) const ROLE_SETTING: &str = "brokerRole";
-pub(crate) const SYNCHRONOUS: &str = "SYNC_MASTER";
-
-/// The permission of a readable and writable broker. The chart allows no other value.
-pub const OPEN: &str = "6";
-
-/// The permission of a read-only broker.
-pub const READ_ONLY: &str = "4";
 
 /// The broker setting for the interval between reloads of its name server list, in milliseconds.
 pub(crate) const RELOAD_PERIOD_SETTING: &str = "updateNameServerAddrPeriod";
@@ -116,9 +99,19 @@ impl BrokerSettings<'_> {
         }
     }
 
-    /// Whether the broker is writable.
+    /// Whether no person or Job has made the broker read-only. A master without a replica becomes writable by itself.
     #[must_use]
     pub fn is_open(&self) -> bool {
+        [OPEN, ALONE].contains(&self.permission())
+    }
+
+    /// Whether its pod has stopped its sends, because no replica confirms them.
+    pub(crate) fn awaits_replica(&self) -> bool {
+        self.properties.get(REFUSE_UNTIL_SETTING) == Some(&UNTIL_REPLICA_RETURNS.to_string())
+    }
+
+    /// Whether producers can use the broker now.
+    pub(crate) fn takes_sends(&self) -> bool {
         self.permission() == OPEN
     }
 
@@ -130,12 +123,13 @@ impl BrokerSettings<'_> {
         role.map(String::as_str) == Some(SYNCHRONOUS)
     }
 
-    /// The time until which it rejects sends.
+    /// The time until which a person or a Job has it reject sends.
     #[must_use]
     pub fn refuses_until(&self) -> Moment {
         let moment = self.properties.get(REFUSE_UNTIL_SETTING);
         moment
             .and_then(|moment| moment.parse().ok())
+            .filter(|moment| *moment != UNTIL_REPLICA_RETURNS)
             .unwrap_or_default()
     }
 

@@ -24,6 +24,15 @@ pub(crate) fn given_up() -> Vec<String> {
 pub(crate) struct Wait(Option<Instant>);
 
 impl Wait {
+    /// Whether an operator has given up exactly these pods. Announces the wait otherwise.
+    pub(crate) fn is_given_up(&mut self, pods: &[&str], reason: &str) -> bool {
+        let is_given_up = given_up() == pods;
+        if !is_given_up {
+            self.announce(pods, reason);
+        }
+        is_given_up
+    }
+
     pub(crate) fn announce(&mut self, pods: &[&str], reason: &str) {
         let pods = pods.join(" ");
         if files::read(AWAITED).trim_end() != pods

@@ -16,6 +16,16 @@ pub(crate) enum Role {
     SentinelServer,
     Sentinel,
     Haproxy,
+    Rocketmq(Part),
+}
+
+/// A server of RocketMQ.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Part {
+    Broker,
+    NameServer,
+    Controller,
+    Proxy,
 }
 
 impl Role {
@@ -26,6 +36,10 @@ impl Role {
             Self::SentinelServer => "sentinel-server",
             Self::Sentinel => "sentinel",
             Self::Haproxy => "haproxy",
+            Self::Rocketmq(Part::Broker) => "broker",
+            Self::Rocketmq(Part::NameServer) => "name-server",
+            Self::Rocketmq(Part::Controller) => "controller",
+            Self::Rocketmq(Part::Proxy) => "proxy",
         }
     }
 
@@ -45,7 +59,16 @@ impl FromStr for Role {
             Self::Sentinel,
             Self::Haproxy,
         ];
-        let role = all.into_iter().find(|role| role.name() == name);
+        let parts = [
+            Part::Broker,
+            Part::NameServer,
+            Part::Controller,
+            Part::Proxy,
+        ];
+        let role = all
+            .into_iter()
+            .chain(parts.map(Self::Rocketmq))
+            .find(|role| role.name() == name);
         role.ok_or_else(|| {
             format!("unknown role {name:?}: run this in the container of a server or Sentinel")
         })
@@ -55,6 +78,30 @@ impl FromStr for Role {
 /// The variable `MIDSHIPS_name`, which is empty if it is not set.
 pub(crate) fn variable(name: &str) -> String {
     std::env::var(format!("MIDSHIPS_{name}")).unwrap_or_default()
+}
+
+pub(crate) fn rocketmq_part() -> Option<Part> {
+    match Role::of_container() {
+        Ok(Role::Rocketmq(part)) => Some(part),
+        _ => None,
+    }
+}
+
+/// The path of a file that lasts as long as the pod.
+pub(crate) fn runtime_file(name: &str) -> String {
+    let directory = rocketmq_part().map_or("/run/redis", |_| "/var/rocketmq");
+    format!("{directory}/{name}")
+}
+
+/// The path of a key of the container's ConfigMap.
+pub(crate) fn declared_file(key: &str) -> String {
+    let directory = match rocketmq_part() {
+        Some(Part::Proxy) => "proxy",
+        Some(Part::Controller) => "controller",
+        Some(_) => "brokers",
+        None => "server",
+    };
+    format!("/config/{directory}/{key}")
 }
 
 pub(crate) fn pod() -> String {
@@ -87,15 +134,17 @@ pub(crate) fn refuse_copy() -> Result {
 }
 
 /// With HostPath storage, a hook Job records the node of each pod's data. On another node the server would start empty.
-pub(crate) fn refuse_other_node() -> Result {
+/// `section` is the key of the values that has `storage`.
+pub(crate) fn refuse_other_node(section: &str) -> Result {
     let (recorded, node, own) = (variable("DATA_NODES"), variable("NODE"), pod());
     let mut entries = recorded
         .split_whitespace()
         .filter_map(|entry| entry.split_once('='));
     match entries.find(|(pod, home)| *pod == own && *home != node) {
         Some((_, home)) => Err(format!(
-            "the HostPath data of this pod is on node {home}, not on {node}. Run the hooks again (helm rollback to the current revision) to \
-             move the pod back. If that node is gone for good, add it to persistence.storage.lostNodes"
+            "refusing to start: the HostPath data of this pod is on node {home}, not on {node}. Run the hooks again (helm rollback to the \
+             current revision), without a required node affinity, to move the pod back. If that node is gone for good, add it to \
+             {section}.storage.lostNodes"
         )
         .into()),
         None => Ok(()),

@@ -1,13 +1,12 @@
 //! The container's files. A relative name is on the data volume.
 
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::fs::{self, File};
+use std::io;
 use std::path::PathBuf;
 use std::sync::LazyLock;
 use std::time::{Duration, SystemTime};
 
-use midships_pod_decisions::marker;
+use midships_pod_store::replace;
 
 use crate::log;
 use crate::outcome::Result;
@@ -73,58 +72,14 @@ pub(crate) fn list(directory: &str) -> Vec<String> {
     names
 }
 
-struct Directory<'a> {
-    name: &'a str,
-    mode: u32,
-}
-
-impl marker::Disk for Directory<'_> {
-    type Content = str;
-
-    fn write(&mut self, name: &str, content: &str) -> io::Result<()> {
-        let mut options = OpenOptions::new();
-        options
-            .write(true)
-            .create(true)
-            .truncate(true)
-            .mode(self.mode);
-        options
-            .open(path(self.name).join(name))?
-            .write_all(content.as_bytes())
-    }
-
-    fn sync(&mut self, name: &str) -> io::Result<()> {
-        File::open(path(self.name).join(name))?.sync_all()
-    }
-
-    fn rename(&mut self, from: &str, to: &str) -> io::Result<()> {
-        fs::rename(path(self.name).join(from), path(self.name).join(to))
-    }
-}
-
-fn replace(name: &str, content: &str, mode: u32) -> Result {
-    let (directory, file) = name.rsplit_once('/').unwrap_or(("", name));
-    about(
-        name,
-        marker::write(
-            &mut Directory {
-                name: directory,
-                mode,
-            },
-            file,
-            content,
-        ),
-    )
-}
-
 /// Replaces a file atomically and durably.
 pub(crate) fn write(name: &str, content: &str) -> Result {
-    replace(name, content, 0o666)
+    about(name, replace(&path(name), content, 0o666))
 }
 
 /// As [`write`], for a file with a password.
 pub(crate) fn write_private(name: &str, content: &str) -> Result {
-    replace(name, content, 0o600)
+    about(name, replace(&path(name), content, 0o600))
 }
 
 /// As [`write`], unless the file already has that content.

@@ -8,12 +8,14 @@ use std::io::{self, BufRead, BufReader, Seek, SeekFrom, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
+use midships_pod_store::Volume;
+
+use crate::environment::rocketmq_part;
 use crate::outcome::Result;
 use crate::{files, volume};
 
 const USAGE: &str =
     "usage: midships-pod inspect deleted | disk | size | logs | file PATH [LAST_LINES]";
-const LOGS: &str = "logs";
 
 pub(crate) fn run(question: &[&str]) -> Result {
     let mut out = io::stdout().lock();
@@ -27,7 +29,12 @@ pub(crate) fn run(question: &[&str]) -> Result {
                 "data {total} {used} {available} {}% /data",
                 used * 100 / total.max(1)
             )?;
-            write!(out, "{}\n{}", files::now(), files::read(volume::USAGE))?;
+            write!(
+                out,
+                "{}\n{}",
+                files::now(),
+                files::read(&volume::usage_file())
+            )?;
             deleted_files(&mut out)?;
         }
         ["size"] => {
@@ -38,20 +45,7 @@ pub(crate) fn run(question: &[&str]) -> Result {
                 blocks(&files::path(""), device).div_ceil(2)
             )?;
         }
-        ["logs"] => {
-            for name in files::list(LOGS)
-                .iter()
-                .filter(|name| name.contains(".log"))
-            {
-                // A link could lead to a password.
-                if let Some(file) = fs::symlink_metadata(files::path(LOGS).join(name))
-                    .ok()
-                    .filter(fs::Metadata::is_file)
-                {
-                    writeln!(out, "- - - - {} - - - {name}", file.len())?;
-                }
-            }
-        }
+        ["logs"] => list_logs(&mut out)?,
         ["file", name] => files::about(name, copy(&files::path(name), None, &mut out))?,
         ["file", name, lines] => files::about(
             name,
@@ -60,6 +54,32 @@ pub(crate) fn run(question: &[&str]) -> Result {
         _ => return Err(USAGE.into()),
     }
     Ok(out.flush()?)
+}
+
+/// Lists the log files, also in the subdirectories into which RocketMQ rotates them.
+fn list_logs(out: &mut impl Write) -> io::Result<()> {
+    let logs = Volume::new(files::path(
+        rocketmq_part().map_or("logs", |_| "/var/rocketmq/logs/rocketmqlogs"),
+    ));
+    // A link could lead to a password.
+    let unlinked = |name: &str| {
+        logs.path(name)
+            .symlink_metadata()
+            .ok()
+            .filter(|it| !it.is_symlink())
+    };
+    for entry in logs
+        .names("")
+        .into_iter()
+        .filter(|entry| unlinked(entry).is_some())
+    {
+        for name in logs.children(&entry).into_iter().chain([entry]) {
+            if let Some(file) = unlinked(&name).filter(|it| it.is_file() && name.contains(".log")) {
+                writeln!(out, "- - - - {} - - - {name}", file.len())?;
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Prints the files that a process of this container has open although they were deleted.

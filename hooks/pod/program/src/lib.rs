@@ -12,6 +12,7 @@ mod outcome;
 mod pins;
 mod place;
 mod redis;
+mod rocketmq;
 mod status;
 mod supervisor;
 mod volume;
@@ -19,10 +20,12 @@ mod volume;
 use std::process::ExitCode;
 
 use crate::environment::Role;
-use crate::outcome::Result;
+use crate::outcome::{Incompatible, Result};
 
-const USAGE: &str = "usage: midships-pod cli [--local] [ARGUMENT...] | why-unready | salvage [aof|rdb] | truncate-aof FILE | \
-                     start-without POD... --accept-data-loss";
+const USAGE: &str = "usage: midships-pod cli [--local] [ARGUMENT...] | why-unready | salvage [aof|rdb|reindex] | truncate-aof FILE | \
+                     start-without POD... --accept-data-loss | accept-single-copy";
+/// Tells the hook that the server's version has not run on the data, so that any other can replace it.
+const INCOMPATIBLE_DATA: u8 = 65;
 
 /// Runs the command line.
 #[must_use]
@@ -40,7 +43,11 @@ pub fn main() -> ExitCode {
     outcome.map_or_else(
         |error| {
             log::say(&error.to_string());
-            ExitCode::FAILURE
+            ExitCode::from(if error.is::<Incompatible>() {
+                INCOMPATIBLE_DATA
+            } else {
+                1
+            })
         },
         ExitCode::from,
     )
@@ -48,15 +55,30 @@ pub fn main() -> ExitCode {
 
 async fn dispatch(arguments: &[std::ffi::OsString]) -> Result<u8> {
     let words: Vec<_> = arguments.iter().map(|it| it.to_string_lossy()).collect();
+    let is_rocketmq = environment::rocketmq_part().is_some();
     match words.iter().map(AsRef::as_ref).collect::<Vec<&str>>()[..] {
         ["run", role] => return supervisor::run(role.parse()?).await,
         ["preflight"] => return redis::preflight::run().await,
         ["prepare", role] => {
-            let command = redis::prepare(role.parse()?).await;
+            let command = match role.parse()? {
+                Role::Rocketmq(part) => Box::pin(rocketmq::prepare(part)).await,
+                role => redis::prepare(role).await,
+            };
             let command = command.inspect_err(|error| status::explain_end(&error.to_string()))?;
             serde_json::to_writer(std::io::stdout(), &command)?;
         }
-        ["agent", role] => redis::accompany(role.parse()?).await?,
+        ["agent", role] => match role.parse()? {
+            Role::Rocketmq(part) => Box::pin(rocketmq::accompany(part)).await?,
+            role => redis::accompany(role).await?,
+        },
+        ["java", role, ref rest @ ..] => rocketmq::java::become_server(role.parse()?, rest)?,
+        ["store", ref command @ ..] => rocketmq::store::operate(command)?,
+        ["request", address, code, ref body @ ..] => {
+            rocketmq::calls::print(address, code.parse()?, &body.join(" ")).await?
+        }
+        ["accept-single-copy"] => rocketmq::broker::write_stop::accept_single_copy().await?,
+        ["cli", ..] if is_rocketmq => rocketmq::java::become_tool(&arguments[1..])?,
+        ["salvage", ref task @ ..] if is_rocketmq => rocketmq::store::salvage(task)?,
         ["place", directory] => place::program(directory)?,
         ["own", owner] => place::own(owner)?,
         ["cli", ..] => redis::cli::open(Role::of_container()?, &arguments[1..]).await?,

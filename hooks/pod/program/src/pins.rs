@@ -2,13 +2,14 @@
 
 use midships_pod_decisions::defaults::{FILE, Pins, REFUSED};
 
+use crate::environment::declared_file;
 use crate::files;
 
 pub(crate) fn read() -> Pins {
     Pins {
-        wanted: files::read("/config/server/pins"),
-        defaulted: files::read("/config/server/defaulted"),
-        is_compared: files::size("/config/server/compared") > 0,
+        wanted: files::read(&declared_file("pins")),
+        defaulted: files::read(&declared_file("defaulted")),
+        is_compared: files::size(&declared_file("compared")) > 0,
         record: files::read(FILE),
     }
 }

@@ -1,6 +1,7 @@
 //! What the pod tells the kubelet and its peers. The agent writes two files, and the supervisor serves them.
 
 use std::io;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
@@ -8,14 +9,14 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpStream, UnixStream};
 use tokio::sync::Mutex;
 
-use crate::environment::{Role, variable};
+use crate::environment::{Role, runtime_file, variable};
 use crate::outcome::Result;
 use crate::{files, log};
 
 /// Why the pod is not ready. It is empty if the pod is ready.
-pub(crate) const UNREADY: &str = "/run/redis/unready";
+pub(crate) static UNREADY: LazyLock<String> = LazyLock::new(|| runtime_file("unready"));
 /// What peers need to know beside what the server tells them, as JSON.
-pub(crate) const FACTS: &str = "/run/redis/facts";
+pub(crate) static FACTS: LazyLock<String> = LazyLock::new(|| runtime_file("facts"));
 /// The server's Unix socket.
 pub(crate) const SOCKET: &str = "/run/redis/redis.sock";
 
@@ -34,12 +35,12 @@ pub(crate) fn server_port() -> u16 {
 
 pub(crate) fn set_unready(reason: Option<&str>) {
     // The directory is in memory. If it is full, the last verdict stays.
-    drop(files::update(UNREADY, reason.unwrap_or_default()));
+    drop(files::update(&UNREADY, reason.unwrap_or_default()));
 }
 
 /// Fails with the reason why the pod is not ready.
 pub(crate) fn require_ready() -> Result {
-    match std::fs::read_to_string(files::path(UNREADY)) {
+    match std::fs::read_to_string(files::path(&UNREADY)) {
         Ok(reason) if reason.is_empty() => Ok(()),
         reason => Err(reason.unwrap_or_else(|_| NOT_STARTED.to_owned()).into()),
     }
@@ -57,6 +58,20 @@ pub(crate) async fn responds(patience: Duration) -> bool {
         server.read_u8().await
     };
     matches!(tokio::time::timeout(patience, ping).await, Ok(Ok(_)))
+}
+
+/// The port of a RocketMQ server.
+pub(crate) fn rocketmq_port() -> u16 {
+    variable("SERVER_PORT").parse().unwrap_or_default()
+}
+
+/// Whether the RocketMQ server accepts a connection.
+pub(crate) async fn listens() -> bool {
+    let connection = TcpStream::connect(("127.0.0.1", rocketmq_port()));
+    matches!(
+        tokio::time::timeout(PATIENCE * 2, connection).await,
+        Ok(Ok(_))
+    )
 }
 
 /// Puts a message into the pod's status, if the container ends.
@@ -113,7 +128,7 @@ pub(crate) async fn ask_sentinel<T: DeserializeOwned>(host: &str) -> Told<T> {
     ask_at(host, server_port().saturating_add(1)).await
 }
 
-async fn ask_at<T: DeserializeOwned>(host: &str, port: u16) -> Told<T> {
+pub(crate) async fn ask_at<T: DeserializeOwned>(host: &str, port: u16) -> Told<T> {
     let exchange = async {
         let mut stream = TcpStream::connect((host, port)).await?;
         let request =

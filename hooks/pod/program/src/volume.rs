@@ -8,7 +8,9 @@ use crate::environment::{self, PROGRAM};
 use crate::outcome::Result;
 use crate::{files, log};
 
-pub(crate) const USAGE: &str = "/run/redis/volume-usage";
+pub(crate) fn usage_file() -> String {
+    environment::runtime_file("volume-usage")
+}
 
 /// Restores the owner's access to the files, as after a careless copy, and logs whether the volume accepts a write. The server is
 /// started either way, since it can run on a full volume.
@@ -44,12 +46,7 @@ fn restore_access(path: &Path, device: u64) {
 
 /// The used and the available KiB.
 pub(crate) fn space() -> Result<(u64, u64)> {
-    let volume = files::about("", rustix::fs::statvfs(files::path("")).map_err(Into::into))?;
-    let kibibytes = |blocks: u64| blocks.saturating_mul(volume.f_frsize) / 1024;
-    Ok((
-        kibibytes(volume.f_blocks.saturating_sub(volume.f_bfree)),
-        kibibytes(volume.f_bavail),
-    ))
+    files::about("", midships_pod_store::space(&files::path("")))
 }
 
 /// Fails unless so many bytes are free, with some to spare.
@@ -67,17 +64,25 @@ pub(crate) fn need_space(bytes: u64, purpose: &str) -> Result {
 
 /// Appends the time and the used KiB for `doctor`. At one line a minute, the file has the last two days and a half.
 pub(crate) fn record_usage() -> Result {
-    let earlier = files::read(USAGE);
+    let earlier = files::read(&usage_file());
     let dropped = earlier.lines().count().saturating_sub(3600);
     let kept: String = earlier.split_inclusive('\n').skip(dropped).collect();
-    files::write(USAGE, &format!("{kept}{} {}\n", files::now(), space()?.0))
+    files::write(
+        &usage_file(),
+        &format!("{kept}{} {}\n", files::now(), space()?.0),
+    )
 }
 
 /// Describes a fault, with the command that an operator can run.
 pub(crate) fn describe_damage(fault: &str, code: &str) -> String {
+    let container = if environment::rocketmq_part().is_some() {
+        "broker"
+    } else {
+        "server"
+    };
     format!(
         "[{code} salvage] {fault}. No file was changed. Restore it, or start from the remaining files, which may lack data: kubectl exec {} \
-         -c server -- {PROGRAM} salvage",
+         -c {container} -- {PROGRAM} salvage",
         environment::pod()
     )
 }

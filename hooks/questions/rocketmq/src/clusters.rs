@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use midships_answers::{
     Column, NOTHING, Problem, moment, or_nothing, table, table_with_optional, with_problems,
 };
+use midships_client_rocketmq::settings::ALONE;
 use midships_client_rocketmq::{Answer, ProductVersion, Reply, Request};
 use serde::Serialize;
 
@@ -58,6 +59,9 @@ pub struct BrokerState {
     pub behind_bytes: Option<i64>,
     /// For a master of version 5.0.0 or later, the number of in-sync replicas.
     pub replicas_in_sync: Option<i64>,
+    /// Whether its pod has made it read-only, because no replica confirms its sends.
+    #[serde(skip)]
+    pub awaits_replica: bool,
 }
 
 /// The responses of one broker.
@@ -181,6 +185,7 @@ impl BrokerResponses {
 
 fn state(broker: &Broker, said: &BrokerResponses, end: Option<i64>) -> BrokerState {
     let permission = said.configuration.get("brokerPermission");
+    let awaits_replica = permission.is_some_and(|bits| bits == ALONE);
     let permission = permission.and_then(|bits| bits.parse().ok());
     let disk_used = said.runtime.get("commitLogDiskRatio");
     let behind = end.zip(said.count("commitLogMaxOffset"));
@@ -208,6 +213,7 @@ fn state(broker: &Broker, said: &BrokerResponses, end: Option<i64>) -> BrokerSta
             .filter(|_| broker.id != 0)
             .map(|(end, own)| (end - own).max(0)),
         replicas_in_sync: said.replicas_in_sync,
+        awaits_replica,
     }
 }
 

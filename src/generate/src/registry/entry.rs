@@ -76,6 +76,7 @@ pub(super) const SHARED: &[TemplateSource] = shared!(
     "templates/egress-policy.yaml" = "egress-policy.yaml",
     "templates/mesh-policy.yaml" = "mesh-policy.yaml";
     "security",
+    "pod-program",
     "pods",
     "macros",
     "backup",

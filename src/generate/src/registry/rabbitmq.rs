@@ -45,7 +45,6 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
     keywords: &["rabbitmq", "amqp", "messaging", "queue", "middleware"],
     icon: include_str!("../templates/rabbitmq/icon.svg"),
     sources: sources!(
-        "shared": "scripts/memory.sh", "scripts/programs.sh", "scripts/volume.sh";
         "servers":
         "templates/applied.yaml",
         "templates/certificate-expiry.yaml",
@@ -61,7 +60,10 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "Chart.yaml",
         "scripts/drain.sh",
         "scripts/environment.sh",
+        "scripts/memory.sh",
+        "scripts/programs.sh",
         "scripts/start.sh",
+        "scripts/volume.sh",
         "templates/NOTES.txt",
         "templates/_names.tpl",
         "templates/backup.yaml",

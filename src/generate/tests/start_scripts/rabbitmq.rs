@@ -83,7 +83,7 @@ fn a_rabbitmq_node_waits_for_the_registry_of_its_metadata_store() {
         (vec![(&*member, "x"), (&*registry, "")], true),
         (vec![(&*member, "x")], true),
     ] {
-        let fault = Pod::new(&files).run(SCRIPT, Some("metadata_fault"), "metadata_fault");
+        let fault = Pod::new(&files).run(SCRIPT, "metadata_fault", "metadata_fault");
         assert_eq!(
             printed(&fault).contains("names.dets is missing"),
             is_damaged

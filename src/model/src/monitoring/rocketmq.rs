@@ -117,10 +117,21 @@ const ALERTS: &[Alert] = &[
         duration: "15m",
         requires: "brokers",
         trigger: When(
-            r#"max by (pod) (rocketmq_broker_permission{@servers@,pod!~".+-replica-[0-9]+-@fixedReplicaOrdinal@"}) % 4 < 2"#,
+            r#"max by (pod) (rocketmq_broker_permission{@servers@,pod!~".+-replica-[0-9]+-@fixedReplicaOrdinal@"} != 5) % 4 < 2"#,
         ),
         summary: "A broker is read-only",
         description: "{{ $labels.pod }} has no write permission.",
+    },
+    // Only a master's pod sets the permission 5.
+    Alert {
+        name: "ReplicaAwaited",
+        severity: Warning,
+        duration: "3m",
+        requires: "replicas",
+        trigger: When("max by (pod) (rocketmq_broker_permission{@servers@}) == 5"),
+        summary: "A master takes no sends without its replica",
+        description: "{{ $labels.pod }} waits for a replica. To accept a single copy until one has caught up, run \
+                      /scripts/midships-pod accept-single-copy in that pod.",
     },
     Alert {
         name: "MultipleMasters",

@@ -18,7 +18,6 @@ pub mod name_server_settings;
 pub(crate) mod name_servers;
 pub mod names;
 mod outside;
-pub mod pause;
 pub mod properties;
 mod proxy;
 pub mod recording;

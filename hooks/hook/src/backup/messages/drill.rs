@@ -20,6 +20,7 @@ use midships_backup_brokers::messages::{
     MessageCounts, MessageRestorePlan, RestoreTime,
 };
 use midships_backup_redis::continuous::point::RecoveryTarget;
+use midships_client_kubernetes::pod_program;
 use midships_client_rocketmq::ProductVersion;
 use midships_engine::step::Problem;
 use midships_engine::task::TaskHandle;
@@ -29,8 +30,6 @@ use super::site::PlaintextBrokers;
 use crate::families::rocketmq::store::volume::{self, StoreLocation};
 use crate::tasks::storage;
 
-/// Starts the broker of the Job's image, with the chart's script.
-const START: &str = r#". /scripts/java.sh; become org.apache.rocketmq.broker.BrokerStartup "$@""#;
 const POLL: Duration = Duration::from_millis(250);
 /// The ephemeral storage that the hook program and the broker's logs take.
 const OVERHEAD: u64 = 128 << 20;
@@ -191,7 +190,7 @@ pub(crate) fn run(
                 &plan.groups[number],
             );
             let mut broker = TemporaryBroker::start(&home.0, group, program).map_err(|error| {
-                let name = program.unwrap_or(Path::new("sh")).display();
+                let name = program.unwrap_or(Path::new(pod_program::PATH)).display();
                 Problem::new(
                     name,
                     format!("cannot start the drill's broker: {error}"),
@@ -251,9 +250,9 @@ impl TemporaryBroker {
         ];
         let (configuration, output) = (home.join("broker.conf"), home.join("output"));
         fs::write(&configuration, settings.join("\n"))?;
-        let mut command = Command::new(program.unwrap_or(Path::new("sh")));
+        let mut command = Command::new(program.unwrap_or(Path::new(pod_program::PATH)));
         if program.is_none() {
-            command.args(["-c", START, "broker"]);
+            command.args(["java", "broker"]);
         }
         let log = File::create(&output)?;
         command

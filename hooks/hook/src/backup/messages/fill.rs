@@ -20,7 +20,7 @@ use crate::families::rocketmq::store::queues::end_arguments;
 use crate::families::rocketmq::store::volume::{self, StoreLocation};
 use crate::kubernetes::connection::{self, Runtime};
 
-/// The block size in which the `write` command of `store.sh` takes file positions.
+/// The block size in which the `write` command of `midships-pod store` takes file positions.
 const BLOCK: u64 = 64 << 10;
 /// The buffer size in bytes for the commit logs of all groups together.
 const BUFFER: usize = 24 << 20;

@@ -13,6 +13,7 @@ use midships_operations_members::{
 };
 use midships_operations_rocketmq::view::{
     ALL_IN_SYNC_SETTING, ID_SETTING, OPEN, PERMISSION_SETTING, READ_ONLY, REFUSE_UNTIL_SETTING,
+    UNTIL_REPLICA_RETURNS,
 };
 use midships_operations_rocketmq::{Broker, DesiredRelease};
 use midships_questions_releases::commit_log::CommitLog;
@@ -111,7 +112,7 @@ impl RocketmqMembers {
         member.fenced_until = settings
             .get(REFUSE_UNTIL_SETTING)
             .and_then(|time| time.parse().ok())
-            .filter(|time| *time > 0);
+            .filter(|time| ![0, UNTIL_REPLICA_RETURNS].contains(time));
         member.role = match settings.get(ID_SETTING)?.parse::<i64>().ok()? {
             0 => ReplicationRole::Master,
             1.. => ReplicationRole::Replica {

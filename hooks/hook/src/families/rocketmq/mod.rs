@@ -17,10 +17,8 @@ mod queries;
 mod release;
 mod renewal;
 pub(crate) mod restore;
-mod scripts;
 mod service_address;
 pub(crate) mod store;
-mod tables;
 mod tls;
 mod users;
 pub(crate) mod wanted;
@@ -79,15 +77,6 @@ pub(crate) enum RocketmqCommand {
     Check(JobInput),
     /// Query the brokers, topics, consumer groups and messages of any RocketMQ cluster, resend dead letters, and reset offsets.
     Rocketmq(arguments::RocketmqArguments),
-    /// Send a request to a RocketMQ server and print the response (used by pod scripts with TLS).
-    #[command(hide = true)]
-    Send(scripts::SendArguments),
-    /// Wait until all brokers of a cluster present trusted certificates (used before TLS proxies start).
-    #[command(hide = true)]
-    Encrypted(scripts::AwaitTlsArguments),
-    /// Keep a failover from losing topics (used by the pod scripts of brokers that controllers elect).
-    #[command(hide = true)]
-    Tables(tables::TablesArguments),
     /// Write the load balancer address of a Service to a file (used before brokers start).
     #[command(hide = true)]
     ServiceAddress(service_address::ServiceAddressArguments),
@@ -98,9 +87,6 @@ impl FamilyCommand for RocketmqCommand {
         match self {
             Self::Check(arguments) => check::check(&arguments),
             Self::Rocketmq(arguments) => queries::ask(&arguments),
-            Self::Send(arguments) => scripts::send(&arguments),
-            Self::Encrypted(arguments) => scripts::encrypted(&arguments),
-            Self::Tables(arguments) => arguments.run(),
             Self::ServiceAddress(arguments) => arguments.run(),
         }
     }

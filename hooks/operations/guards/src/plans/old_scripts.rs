@@ -1,4 +1,4 @@
-//! Keeps the ConfigMap from which Redis pods of 0.7 and older run their scripts, for as long as one of them is left.
+//! Keeps the ConfigMap from which Redis and RocketMQ pods of 0.7 and older run their scripts, for as long as one of them is left.
 //!
 //! With `lookup`, the chart does that itself. Without it, the chart omits the ConfigMap, and Argo CD would prune it. A kubelet that
 //! restarts could then no longer mount it, and would neither probe nor restart those pods' containers.
@@ -20,7 +20,8 @@ const IGNORE_EXTRANEOUS: &str = "IgnoreExtraneous";
 fn find<'a>(rollout: &HelmRollout, live: &'a ReleaseObjectSnapshot) -> Option<&'a ConfigMap> {
     live.old_scripts.as_ref().filter(|map| {
         map.label(CLUSTER_LABEL) == rollout.desired.full_name
-            && (map.data.as_ref()).is_some_and(|data| data.contains_key("start.sh"))
+            && (map.data.as_ref())
+                .is_some_and(|data| data.contains_key("start.sh") || data.contains_key("java.sh"))
     })
 }
 

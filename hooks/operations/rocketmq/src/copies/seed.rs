@@ -307,7 +307,7 @@ pub(super) fn due(
         {
             if !facts.volume(replica)?.can_align {
                 let why = format!(
-                    "it {text}. The repair needs the start scripts of chart 0.6.0, so upgrade to that with unchanged values first"
+                    "it {text}. Its pod is from a chart before 0.6.0, and cannot load the repair. Delete the pod"
                 );
                 return Err(MissingInput::pending(replica, why));
             }

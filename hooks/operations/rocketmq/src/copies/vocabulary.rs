@@ -38,11 +38,10 @@ impl CommitLogExtent {
     reason = "each is a file on the volume"
 )]
 pub struct BrokerVolumeState {
-    /// Whether the shell scripts mounted in the pod are new enough for the copy operations. The
-    /// kubelet updates them up to two minutes after an upgrade.
+    /// Whether the pod's start can merge a seed and hold its broker. It can since chart 0.5.0.
     pub has_scripts: bool,
-    /// Whether the pod's scripts can also load a master's metadata and drop the queues of deleted
-    /// topics. They can since chart 0.6.0.
+    /// Whether the pod's start can also load a master's metadata and drop the queues of deleted
+    /// topics. It can since chart 0.6.0.
     pub can_align: bool,
     /// Whether the replica is new and joined a group that already had messages: it has a message
     /// that is older than its own first start.
@@ -278,7 +277,7 @@ impl<'a> CopyObservationReader<'a> {
     /// Waits until a broker's pod has scripts that are new enough for the copy operations, so that
     /// a restart of the broker would run them.
     pub(crate) fn require_scripts(self, broker: &Broker) -> Result<(), MissingInput> {
-        let why = "it does not have the start scripts of chart 0.5.0 yet";
+        let why = "its pod is from a chart before 0.5.0, and cannot load a copy. Delete the pod";
         let has_scripts = self.volume(broker)?.has_scripts;
         has_scripts
             .then_some(())
@@ -291,7 +290,7 @@ impl<'a> CopyObservationReader<'a> {
         if volume.has_fixed_role && !volume.can_convert {
             return Err(MissingInput::pending(
                 broker,
-                "the kubelet has not updated its scripts and settings yet",
+                "the kubelet has not updated its settings yet, or its pod is from a chart before 0.6.0 and must be deleted",
             ));
         }
         Ok(())

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 
 use midships_client_kubernetes::Pod;
 use midships_client_rocketmq::Request;
+use midships_client_rocketmq::settings::pause;
 use midships_client_rocketmq::system::is_temporary;
 use midships_engine::step::{Memory, Moment, Problem, Progress, RequestFailure, Verdict};
-use midships_model::rocketmq::pause;
 use midships_operations_workloads::verdict::{act, wait, wait_with};
 use serde::{Deserialize, Serialize};
 

@@ -74,7 +74,7 @@ impl TransferTopic {
         let both: Vec<Broker> = source.iter().chain(&target).cloned().collect();
         for master in &both {
             let settings = view.settings(&master.address)?;
-            if !settings.is_open() {
+            if !settings.takes_sends() {
                 let why = format!(
                     "broker {} is read-only (`brokerPermission` is {})",
                     master.name,

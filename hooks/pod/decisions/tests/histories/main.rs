@@ -5,6 +5,8 @@
 #![cfg(test)]
 
 mod disk;
+mod elected;
+mod fixed;
 mod ledger;
 mod sentinel;
 mod server;
@@ -93,4 +95,14 @@ fn cluster_shards_keep_their_data_and_serve() {
         [8_090_559].into_iter().chain(seeds(100_000)),
         shard::history,
     );
+}
+
+#[test]
+fn rocketmq_groups_with_controllers_keep_their_data_and_serve() {
+    run(seeds(100_000), elected::history);
+}
+
+#[test]
+fn rocketmq_groups_with_fixed_roles_keep_their_data_and_serve() {
+    run(seeds(100_000), fixed::history);
 }

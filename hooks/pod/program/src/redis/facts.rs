@@ -26,11 +26,11 @@ pub(super) struct Facts {
 
 impl Facts {
     pub(super) fn own() -> Self {
-        serde_json::from_str(&files::read(status::FACTS)).unwrap_or_default()
+        serde_json::from_str(&files::read(&status::FACTS)).unwrap_or_default()
     }
 
     pub(super) fn publish(&self) -> Result {
-        files::update(status::FACTS, &serde_json::to_string(self)?)
+        files::update(&status::FACTS, &serde_json::to_string(self)?)
     }
 
     /// Until when the server had the newest data, by this pod's clock if it has joined.

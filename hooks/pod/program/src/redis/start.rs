@@ -66,7 +66,7 @@ pub(super) async fn prepare(role: Role) -> Result<Vec<String>> {
     if role != Role::Standalone || !variable("DATA_NODES").is_empty() {
         environment::refuse_copy()?;
     }
-    environment::refuse_other_node()?;
+    environment::refuse_other_node("persistence")?;
     let (version, last) = (Version::of_image()?, Settings::running());
     absence::end()?;
     volume::check();

@@ -13,15 +13,19 @@ use rustix::process::{Pid, Signal, WaitOptions, kill_process, wait};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep_until};
 
-use crate::environment::Role;
+use crate::environment::{Role, variable};
 use crate::outcome::Result;
 use crate::{files, status};
 
 /// The exit status of a container that is stopped before its server has started.
 const TERMINATED: u8 = 143;
-/// How long the agent may hand over. The server needs the rest of the grace period, which is a minute plus its time to save.
-const LONGEST_HANDOVER: Duration = Duration::from_secs(55);
 const RESTART_DELAY: Duration = Duration::from_secs(1);
+
+/// How long the agent may hand over, which for a broker includes its drain. The server needs the rest of the grace period.
+fn longest_handover() -> Duration {
+    let drain = variable("DRAIN_SECONDS").parse::<u64>();
+    Duration::from_secs(drain.map_or(55, |seconds| seconds + 70))
+}
 
 fn this_program(step: &str, role: Role) -> Command {
     let mut command = Command::new("/proc/self/exe");
@@ -59,7 +63,7 @@ pub(crate) async fn run(role: Role) -> Result<u8> {
     let mut signals = futures::stream::select_all(streams);
     if role != Role::Haproxy {
         // These outlive a container.
-        for stale in [status::UNREADY, status::FACTS] {
+        for stale in [&status::UNREADY, &status::FACTS] {
             files::remove(stale)?;
         }
         probes::listen()
@@ -82,7 +86,8 @@ pub(crate) async fn run(role: Role) -> Result<u8> {
         }
     };
     if !prepared.status.success() {
-        return Ok(1);
+        let code = prepared.status.code().and_then(|code| code.try_into().ok());
+        return Ok(code.unwrap_or(1));
     }
     let words: Vec<String> = serde_json::from_slice(&prepared.stdout)?;
     let (server, copying) = output::start(&words, role)?;
@@ -116,7 +121,7 @@ pub(crate) async fn run(role: Role) -> Result<u8> {
                 Signal::TERM | Signal::INT => {
                     is_stopping = true;
                     send(agent, Signal::TERM);
-                    due = Some(Instant::now() + agent.map_or(Duration::ZERO, |_| LONGEST_HANDOVER));
+                    due = Some(Instant::now() + agent.map_or(Duration::ZERO, |_| longest_handover()));
                 }
                 other => send(server, other),
             },

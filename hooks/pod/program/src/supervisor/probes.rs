@@ -2,24 +2,40 @@
 
 use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
+use crate::environment::{rocketmq_part, variable};
 use crate::outcome::Result;
 use crate::{files, status};
 
-static HAS_SERVER: AtomicBool = AtomicBool::new(false);
+static SERVER_START: OnceLock<Instant> = OnceLock::new();
+static HAS_LISTENED: AtomicBool = AtomicBool::new(false);
 /// Callers must not use up the container's memory.
 static CALLERS: Semaphore = Semaphore::const_new(512);
 
 /// From now on, the container is alive only if the server responds. A start that waits for peers or for a repair is not killed.
 pub(super) fn expect_server() {
-    HAS_SERVER.store(true, Ordering::Relaxed);
+    SERVER_START.get_or_init(Instant::now);
+}
+
+async fn is_alive() -> bool {
+    let Some(start) = SERVER_START.get() else {
+        return true;
+    };
+    if rocketmq_part().is_none() {
+        return status::responds(Duration::from_mins(1)).await;
+    }
+    // A JVM listens only after it has loaded its files.
+    let (listens, allowed) = (status::listens().await, variable("STARTUP_SECONDS"));
+    let has_listened = HAS_LISTENED.fetch_or(listens, Ordering::Relaxed);
+    listens || (!has_listened && start.elapsed().as_secs() < allowed.parse().unwrap_or(u64::MAX))
 }
 
 pub(super) async fn listen() -> Result {
@@ -58,13 +74,10 @@ async fn requested_path(stream: &mut TcpStream) -> io::Result<String> {
 
 async fn respond(mut stream: TcpStream) -> io::Result<()> {
     let path = timeout(Duration::from_secs(2), requested_path(&mut stream)).await??;
-    let is_alive = async {
-        !HAS_SERVER.load(Ordering::Relaxed) || status::responds(Duration::from_mins(1)).await
-    };
     let body = match path.as_str() {
-        "/alive" => is_alive.await.then(String::new),
+        "/alive" => is_alive().await.then(String::new),
         "/ready" => status::require_ready().is_ok().then(String::new),
-        "/facts" => Some(files::read(status::FACTS)).filter(|facts| !facts.is_empty()),
+        "/facts" => Some(files::read(&status::FACTS)).filter(|facts| !facts.is_empty()),
         _ => None,
     };
     let (code, body) = body.map_or(("503 Service Unavailable", String::new()), |body| {

@@ -1,4 +1,4 @@
-//! Runs the program as the containers of the Redis charts do, in temporary directories and on loopback.
+//! Runs the program as the containers of the Redis and RocketMQ charts do, in temporary directories and on loopback.
 //!
 //! `MIDSHIPS_REDIS_SERVER` selects the server of the ignored tests. Its client and its checkers must be beside it.
 #![cfg(test)]
@@ -13,6 +13,7 @@ mod haproxy;
 mod pod;
 mod preflight;
 mod released;
+mod rocketmq;
 mod sentinel;
 mod standby;
 mod start;

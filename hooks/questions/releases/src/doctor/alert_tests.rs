@@ -54,7 +54,12 @@ const FINDINGS: &[(&[&str], FindingKind)] = &[
         FindingKind::StandbyDisconnected,
     ),
     (
-        &["WritesRejected", "NoWritableBroker", "ReplicationFailing"],
+        &[
+            "WritesRejected",
+            "NoWritableBroker",
+            "ReplicaAwaited",
+            "ReplicationFailing",
+        ],
         FindingKind::WritesRejected,
     ),
     (&["BrokerReadOnly"], FindingKind::BrokerReadOnly),

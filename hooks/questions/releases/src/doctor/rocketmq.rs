@@ -172,26 +172,36 @@ fn broker_group(seen: &ReleaseSnapshot, clusters: &Clusters, group: &str, found:
         return;
     };
     let pod = &master.address;
-    if master
+    let values = seen.values();
+    let lacks_replica = (brokers.len() == 1 || master.replicas_in_sync == Some(0))
+        && values.brokers().replication().is(SyncMode::Synchronous)
+        && values.brokers().replicas_per_group() != Some(0)
+        && !values.controllers().enabled()
+        // An operator has accepted a single copy.
+        && master.role.as_deref() != Some("ASYNC_MASTER");
+    let is_read_only = master
         .permission
         .as_ref()
-        .is_some_and(|permission| !permission.contains('w'))
-    {
+        .is_some_and(|permission| !permission.contains('w'));
+    if master.awaits_replica {
+        found.add(
+            FindingKind::WritesRejected,
+            format!("synchronous master {pod} takes no sends until a replica has caught up"),
+            Remedy::inspect(
+                "Restore a replica. To take sends until then, of which only this master has a copy, run this command.",
+                seen.pod_command(pod, "broker", "accept-single-copy", &[]),
+            ),
+        );
+        return;
+    }
+    if is_read_only {
         found.add(
             FindingKind::BrokerReadOnly,
             format!("master {pod} rejects messages because of its brokerPermission"),
             seen.reconcile("Make it writable again."),
         );
     }
-    let has_no_copy = brokers.len() == 1 || master.replicas_in_sync == Some(0);
-    if has_no_copy
-        && seen
-            .values()
-            .brokers()
-            .replication()
-            .is(SyncMode::Synchronous)
-        && !seen.values().controllers().enabled()
-    {
+    if lacks_replica {
         let evidence =
             format!("synchronous master {pod} has no replica in sync, so no send is confirmed");
         found.add(

@@ -26,30 +26,27 @@ impl PeerWait {
 
 #[cfg(test)]
 mod tests {
-    use std::process::Command;
-
     use super::*;
 
-    /// What the chart's functions log.
-    fn read(commands: &str) -> Option<PeerWait> {
-        let script = include_str!("../../../../../charts/rocketmq/scripts/absence.sh")
-            .replace("/tmp/", "$directory/");
-        let setup = r#"directory="$(mktemp -d)"; trap 'rm -r "$directory"' EXIT"#;
-        let output = Command::new("sh")
-            .args(["-c", &format!("{setup}\n{script}\n{commands}")])
-            .output()
-            .unwrap();
-        PeerWait::of_log(String::from_utf8(output.stdout).unwrap().lines())
-    }
-
     #[test]
-    fn the_last_wait_of_a_start_script_counts_until_it_ends() {
-        let waits = "is_given_up a-0 first; is_given_up 'a-0 a-1' 'they are late'; echo other";
+    fn the_last_wait_counts_until_it_ends() {
+        let waits = "[peers-awaited a-0] first. To start
+[peers-awaited a-0 a-1] they are late. To start
+other";
         let expected = PeerWait {
             pods: vec!["a-0".to_owned(), "a-1".to_owned()],
             reason: "they are late".to_owned(),
         };
-        assert_eq!(read(waits), Some(expected));
-        assert_eq!(read(&format!("{waits}; stop_waiting")), None);
+        assert_eq!(PeerWait::of_log(waits.lines()), Some(expected));
+        assert_eq!(
+            PeerWait::of_log(
+                format!(
+                    "{waits}
+[wait-ended] done"
+                )
+                .lines()
+            ),
+            None
+        );
     }
 }

@@ -430,6 +430,17 @@ fn rocketmq_brokers_are_judged_by_disk_permission_and_lag() {
             ],
             &["broker-read-only", "writes-rejected"],
         ),
+        (
+            vec![
+                BrokerState {
+                    permission: Some("r".to_owned()),
+                    awaits_replica: true,
+                    ..master.clone()
+                },
+                replica(None),
+            ],
+            &["writes-rejected"],
+        ),
         (vec![replica(None)], &["server-unresponsive", "no-master"]),
     ] {
         let name_servers = vec![NameServer {

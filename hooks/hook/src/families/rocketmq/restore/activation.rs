@@ -75,12 +75,8 @@ impl StoreActivation {
             .is_some()
         {
             let checkpoint = replica.timer_checkpoint().await.map_err(unread)?;
-            let escapes: Vec<_> = checkpoint
-                .iter()
-                .map(|byte| format!("\\0{byte:03o}"))
-                .collect();
             files
-                .edit(&["set-timer", &name, &escapes.concat()], &[])
+                .edit(&["set-timer", &name, &hex::encode(checkpoint)], &[])
                 .await?;
         }
         let members = topic_members(&topics);

@@ -1,4 +1,4 @@
-//! Carries out the queries and commands of a restore, with `store.sh` in the brokers' containers.
+//! Carries out the queries and commands of a restore, with `midships-pod store` in the brokers' containers.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

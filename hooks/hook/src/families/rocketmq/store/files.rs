@@ -1,19 +1,22 @@
-//! Runs `store.sh` in the brokers' containers, and streams archives between them.
+//! Runs `midships-pod store` in the brokers' containers, and streams archives between them.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use midships_client_kubernetes::exec::Output;
+use midships_client_kubernetes::pod_program::PATH;
 use midships_client_kubernetes::{Client, Error, TIMEOUT};
 use midships_engine::step::RequestFailure;
 use midships_operations_rocketmq::Broker;
 
 use crate::engine::background::BackgroundRequest;
 
-const SCRIPT: &str = include_str!("store.sh");
+/// Where a Job puts the pod program in a pod of chart 0.7 or older, which has none.
+const LENT: &str = "/tmp/midships-pod";
+const NO_PROGRAM: &str = "this pod has no midships-pod";
 const CONTAINER: &str = "broker";
-/// The timeout of a slow script command. It is long because moving parts into place includes a
+/// The timeout of a slow command. It is long because moving parts into place includes a
 /// `sync`.
 const EDIT_TIMEOUT: Duration = Duration::from_mins(10);
 /// How many times a copy is started before its failure is final. The engine cannot count these
@@ -23,12 +26,22 @@ const TRIES: u32 = 5;
 pub(crate) type CopyResult = Result<(), RequestFailure>;
 type ScriptOutput = Result<BTreeSet<String>, RequestFailure>;
 
-pub(super) fn script(words: &[&str], rest: &[String]) -> Vec<String> {
-    let words = ["sh", "-c", SCRIPT, "store.sh"].iter().chain(words);
-    words
-        .map(|word| (*word).to_owned())
-        .chain(rest.iter().cloned())
+fn shell<'a>(script: &'a str, words: impl IntoIterator<Item = &'a str>) -> Vec<String> {
+    ["sh", "-c", script, "sh"]
+        .into_iter()
+        .chain(words)
+        .map(str::to_owned)
         .collect()
+}
+
+fn script(words: &[&str], rest: &[String]) -> Vec<String> {
+    let choice = format!(
+        r#"for it in {PATH} {LENT}; do [ ! -x $it ] || exec $it store "$@"; done; echo {NO_PROGRAM} >&2; exit 1"#
+    );
+    shell(
+        &choice,
+        words.iter().copied().chain(rest.iter().map(String::as_str)),
+    )
 }
 
 pub(crate) fn fault(broker: &Broker, why: impl Into<String>) -> RequestFailure {
@@ -43,15 +56,47 @@ pub(crate) fn fault(broker: &Broker, why: impl Into<String>) -> RequestFailure {
 pub(crate) struct BrokerFiles<'a>(pub &'a Client, pub &'a Broker);
 
 impl BrokerFiles<'_> {
-    async fn exec(self, command: Vec<String>, timeout: Duration) -> ScriptOutput {
-        self.lines(self.0.exec(&self.1.pod, CONTAINER, &command, timeout).await)
-    }
-
-    /// Runs a `store.sh` command with `input` on its standard input.
-    pub(crate) async fn feed(self, words: &[&str], input: &[u8]) -> ScriptOutput {
+    /// Copies the pod program of this image into the pod.
+    async fn lend(self) -> Result<(), RequestFailure> {
+        let program = std::env::current_exe()
+            .and_then(|own| std::fs::read(own.with_file_name("midships-pod")));
+        let program = program.map_err(|error| {
+            fault(
+                self.1,
+                format!("{NO_PROGRAM}, and there is none to copy to it: {error}"),
+            )
+        })?;
+        // The test fails if the copy was cut off, or is for another architecture than the pod's node has.
+        let copy = format!(
+            r#"head -c $1 >{LENT}.$$ && [ $(wc -c <{LENT}.$$) = $1 ] && chmod +x {LENT}.$$ && {LENT}.$$ store is-empty 2>/dev/null && mv {LENT}.$$ {LENT} ||
+            {{ rm -f {LENT}.$$; echo "{NO_PROGRAM}, and cannot run that of the Job. Delete the pod, or run the Job on its architecture" >&2; exit 1; }}"#
+        );
+        let command = shell(&copy, [program.len().to_string().as_str()]);
         self.lines(
             self.0
-                .exec_with_input(&self.1.pod, CONTAINER, &script(words, &[]), input)
+                .exec_with_input(&self.1.pod, CONTAINER, &command, &program)
+                .await,
+        )
+        .map(drop)
+    }
+
+    async fn exec(self, command: Vec<String>, timeout: Duration) -> ScriptOutput {
+        let run = || self.0.exec(&self.1.pod, CONTAINER, &command, timeout);
+        match self.lines(run().await) {
+            Err(failure) if failure.why == NO_PROGRAM => {
+                Box::pin(self.lend()).await?;
+                self.lines(run().await)
+            }
+            output => output,
+        }
+    }
+
+    /// Runs a command with `input` on its standard input. An earlier command must have shown that the pod has the program.
+    pub(crate) async fn feed(self, words: &[&str], input: &[u8]) -> ScriptOutput {
+        let command = script(words, &[]);
+        self.lines(
+            self.0
+                .exec_with_input(&self.1.pod, CONTAINER, &command, input)
                 .await,
         )
     }
@@ -64,7 +109,7 @@ impl BrokerFiles<'_> {
         }
     }
 
-    /// Runs a command of the script within the engine's time limit, and returns its lines.
+    /// Runs a command within the engine's time limit, and returns its lines.
     pub(crate) async fn run(self, words: &[&str]) -> ScriptOutput {
         self.exec(script(words, &[]), TIMEOUT).await
     }
@@ -74,7 +119,7 @@ impl BrokerFiles<'_> {
         self.exec(script(words, rest), EDIT_TIMEOUT).await
     }
 
-    /// Copies store files from broker `from` to this broker. The `store.sh` subcommand `verb` writes
+    /// Copies store files from broker `from` to this broker. The subcommand `verb` writes
     /// them as a tar archive on `from`. This broker deletes every staging directory except `stage`,
     /// then unpacks the archive into `restore/incoming-NAME`. Returns `NAME`, or an error if the
     /// transfer was incomplete.
@@ -85,6 +130,10 @@ impl BrokerFiles<'_> {
         parts: &[String],
         stage: &str,
     ) -> Result<String, RequestFailure> {
+        for files in [BrokerFiles(self.0, self.1), BrokerFiles(self.0, from)] {
+            // This sees that both have the program.
+            files.edit(&["is-empty"], &[]).await?;
+        }
         let name = jiff::Timestamp::now().as_nanosecond().to_string();
         let (packing, unpacking) = (
             script(&[verb], parts),

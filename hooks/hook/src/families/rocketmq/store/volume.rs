@@ -1,15 +1,16 @@
-//! Runs `store.sh` on a broker's volume or on a local directory, and reads its report.
+//! Runs the commands of `midships-pod store` on a broker's volume or on a local directory, and reads its report.
 
 use std::collections::BTreeSet;
-use std::io::{self, Write};
+use std::io;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use midships_engine::step::Problem;
 use midships_operations_rocketmq::copies::vocabulary::{BrokerVolumeState, CommitLogExtent};
+use midships_pod_store::Volume;
+use midships_pod_store::surgery::{self, Pod};
 
-use super::files::{BrokerFiles, script};
+use super::files::BrokerFiles;
 use crate::output::log;
 
 /// The disk usage above which a broker stops indexing messages.
@@ -25,26 +26,17 @@ pub(crate) enum StoreLocation<'a> {
     Directory(PathBuf),
 }
 
-fn run_locally(directory: &Path, words: &[&str], input: &[u8]) -> io::Result<BTreeSet<String>> {
+fn run_locally(directory: &Path, words: &[&str], mut input: &[u8]) -> io::Result<BTreeSet<String>> {
     std::fs::create_dir_all(directory)?;
-    let mut command = Command::new("sh");
-    command
-        .args(&script(words, &[])[1..])
-        .env("MIDSHIPS_STORE_VOLUME", std::path::absolute(directory)?);
-    let mut process = command
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()?;
-    // Ignore a write error: a script that has stopped reading reports the cause in its output.
-    let _ = process.stdin.take().map(|mut stdin| stdin.write_all(input));
-    let output = process.wait_with_output()?;
-    if !output.status.success() {
-        return Err(io::Error::other(
-            String::from_utf8_lossy(&output.stderr).trim().to_owned(),
-        ));
-    }
-    Ok(String::from_utf8_lossy(&output.stdout)
+    let mut output = Vec::new();
+    surgery::run(
+        &Volume::new(directory),
+        Pod::default(),
+        words,
+        &mut input,
+        &mut output,
+    )?;
+    Ok(String::from_utf8_lossy(&output)
         .lines()
         .map(str::to_owned)
         .collect())
@@ -77,7 +69,7 @@ impl StoreLocation<'_> {
         }
     }
 
-    /// Runs a command of the script, and returns its lines.
+    /// Runs a command, and returns its lines.
     pub(crate) async fn run(
         &self,
         words: &[&str],
@@ -105,7 +97,7 @@ impl StoreLocation<'_> {
     }
 }
 
-/// Parses the output of the script's command `volume`.
+/// Parses the output of the command `volume`.
 pub(crate) fn parse(lines: &BTreeSet<String>) -> BrokerVolumeState {
     let numbers = |key: &str| -> Vec<u64> {
         let words = lines.iter().filter_map(|line| line.strip_prefix(key));

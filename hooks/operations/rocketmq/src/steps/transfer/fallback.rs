@@ -51,7 +51,7 @@ pub(super) fn unwritable(
         let topic = view
             .topic_configurations(&master.address)?
             .get(&transfer.topic);
-        Ok(settings.is_open() && topic.is_some_and(TopicConfiguration::is_written))
+        Ok(settings.takes_sends() && topic.is_some_and(TopicConfiguration::is_written))
     };
     masters.iter().find_map(|master| match accepts(master) {
         Ok(true) => None,

@@ -30,7 +30,7 @@ pub(crate) async fn run(arguments: &[&str]) -> Result {
     let found = super::store::scan();
     if found.damage().is_none() {
         if let Some(fault) =
-            Some(files::read(status::UNREADY)).filter(|it| it.starts_with("[aof-corrupt"))
+            Some(files::read(&status::UNREADY)).filter(|it| it.starts_with("[aof-corrupt"))
         {
             return Err(format!("no file is missing, so nothing was changed. {fault}").into());
         }

@@ -72,7 +72,7 @@ raise_file_limit() {
   [ "$(ulimit -S -n)" -ge "$wanted" ] || ulimit -S -n "$wanted" || ulimit -S -n "$(ulimit -H -n)"
 }
 
-sh /etc/rabbitmq/programs.sh rabbitmq || exit 1
+sh /etc/rabbitmq/programs.sh || exit 1
 raise_file_limit 2>/dev/null
 # shellcheck disable=SC1091
 . /etc/rabbitmq/volume.sh

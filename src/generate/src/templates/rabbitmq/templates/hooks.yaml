@@ -67,7 +67,7 @@ rules:
     resourceNames: ["{{ $name }}-agent"]
     verbs: [patch]
 << volume_rules(phase, [("persistence", "true")], pods(), pods("data-")) >>
-<< guard_rules(phase, pods(), "true") >>
+<< guard_rules(phase, pods()) >>
 << bound(phase, needs) >>
 ---
 apiVersion: batch/v1

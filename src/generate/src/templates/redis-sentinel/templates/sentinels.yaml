@@ -2,7 +2,8 @@
 <% from "shared/guards" import protected %>
 <% from "shared/macros" import affinity, claims, container_security, metadata, pod_start, tls_keys %>
 <% from "shared/pods" import disruption_budget, init_containers, sidecars %>
-<% from "macros" import environment, exporter, owner, passwords, probes, program, program_volume, run_program, sentinel_ports, status_port %>
+<% from "shared/pod-program" import program, program_volume %>
+<% from "macros" import environment, exporter, owner, passwords, probes, run_program, sentinel_ports, status_port %>
 <% from "shared/redis-access" import users_mount, users_volume %>
 {{/* The pod of a Sentinel, as its StatefulSet has it. */}}
 {{- define "<< chart >>.sentinelTemplate" }}

@@ -1,7 +1,8 @@
 {{/* HAProxy: its configuration, a Service, a PodDisruptionBudget and a Deployment. */}}
 <% from "shared/macros" import affinity, balanced_by, source_ranges, container_security, metadata, pod_start %>
 <% from "shared/pods" import disruption_budget, init_containers, probe_timing, sidecars %>
-<% from "macros" import passwords, program, program_volume, run_program %>
+<% from "shared/pod-program" import program, program_volume %>
+<% from "macros" import passwords, run_program %>
 <# A way through: those who come in at a port are passed on to the servers whose answer has a text in it. #>
 <% macro way(name, bound, target, text, otherwise, secure) %>
 frontend << name >>

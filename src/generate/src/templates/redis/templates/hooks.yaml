@@ -1,6 +1,7 @@
 <# Also the source of post-upgrade.yaml, which includes it with `is_after`. #>
 <% set phase = "after" if is_after is defined else "before" %>
 <% from "shared/macros" import hook_job %>
+<% from "shared/pod-program" import old_scripts_rule %>
 <% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, pruning_rules, volume_rules %>
 <% from "shared/hooks" import bound, common_rules, log_rule, node_loss_rule, object, pinning_rules, removals %>
 <% macro pods(prefix, shards=none) %>
@@ -135,15 +136,8 @@ rules:
 <% endif %>
 <% endif %>
 << volume_rules(phase, [("persistence", "true")] + ([("sentinels", "true")] if isSentinel else []), pods("", "(int $.Values.shards.count)"), pods("data-", "(int $.Values.shards.count)")) >>
-<< guard_rules(phase, pods("", "(int $.Values.shards.count)"), "true") >>
-  {{- if not $.midships.isLive }}
-  {{- $_ := set $rendering "oldScripts" (print $name "-scripts") }}
-  # << "To keep the scripts of pods of 0.7 and older from being pruned." if phase == "before" else "To delete the scripts of pods of 0.7 and older once none is left." >>
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-scripts"]
-    verbs: [get, << "patch" if phase == "before" else "delete" >>]
-  {{- end }}
+<< guard_rules(phase, pods("", "(int $.Values.shards.count)")) >>
+<< old_scripts_rule(phase) >>
 <% if isCluster %>
 << pruning_rules(phase, sets(), "servers", "configuration") >>
 <# The pre-upgrade Job also lifts the protection when the value is turned off. #>

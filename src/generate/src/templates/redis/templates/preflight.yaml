@@ -1,6 +1,6 @@
 <% from "shared/macros" import check_deadline, container_security, hook_pod_start, hook_pod_metadata %>
 <% from "shared/hooks" import object %>
-<% from "macros" import program, program_volume %>
+<% from "shared/pod-program" import program, program_volume %>
 {{/* The hook Job that refuses what no server would start with, before anything is made or changed. It has the servers' image, which alone
      knows its settings, and no rights. It is empty if there is nothing to check. */}}
 {{- define "<< chart >>.preflightJob" -}}

@@ -1,8 +1,8 @@
 {{/* The brokers: a headless Service and a PodDisruptionBudget for all, a Service and a StatefulSet for each of them. */}}
-<% from "shared/pods" import disruption_budget, startup_timing %>
+<% from "shared/pods" import disruption_budget %>
 <% from "shared/guards" import protected %>
 <% from "shared/macros" import metadata, container_security, pod_start, prefer, require, claims %>
-<% from "macros" import before, environment, mounts, listens, probes, replicaWait, volumes, metered, metrics_port %>
+<% from "macros" import before, environment, mounts, probes, run_program, status_port, volumes, metered, metrics_port %>
 {{/* A digest of what a broker's pod is made of, by which the hook program knows whether an upgrade changes it. */}}
 {{- define "rocketmq.brokerTemplateDigest" -}}
 {{- include "rocketmq.brokerTemplate" (merge (dict "group" 0 "number" 0) .) | sha256sum }}
@@ -16,7 +16,6 @@
 {{- $role := include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}
 {{- $label := include "rocketmq.brokerLabel" (dict "root" $ "number" $number) }}
 {{- $port := include "rocketmq.brokerPort" (dict "root" $ "group" $group "number" $number) | int }}
-{{- $startsClosed := and (eq $number 0) (eq $.Values.brokers.replication "Synchronous") (gt (int $.Values.brokers.replicasPerGroup) 0) (not $.Values.controllers.enabled) }}
     metadata:
       labels:
         {{- include "rocketmq.podLabels" $ | nindent 8 }}
@@ -77,16 +76,7 @@
         - name: broker
           image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.brokers.image) | quote }}
           imagePullPolicy: {{ $.Values.brokers.image.pullPolicy }}
-          command: ["sh", "/scripts/broker.sh"]
-          lifecycle:
-            preStop:
-              exec:
-                command: ["sh", "/scripts/drain.sh"]
-          env:
-            - name: MIDSHIPS_HEAP_MEGABYTES
-              value: {{ include "rocketmq.heap.brokers" $ | quote }}
-            - name: MIDSHIPS_DIRECT_MEMORY_MEGABYTES
-              value: {{ include "rocketmq.directMemory.brokers" $ | quote }}
+<< run_program("brokers", "broker", "$port") >>
             {{- $advertise := $.Values.outside.advertise | default "ClusterDNS" }}
             {{- if eq $advertise "NodeIP" }}
             - name: MIDSHIPS_HOST
@@ -124,10 +114,6 @@
             - name: MIDSHIPS_BROKER_ID
               value: {{ $number | quote }}
             {{- end }}
-            {{- if $startsClosed }}
-            - name: MIDSHIPS_STARTS_CLOSED
-              value: "yes"
-            {{- end }}
             - name: MIDSHIPS_DRAIN_SECONDS
               value: {{ include "rocketmq.drainSeconds" $ | quote }}
 << environment("brokers") >>
@@ -139,20 +125,8 @@
             - name: fast
               containerPort: {{ sub $port << fastBelow >> }}
 << metrics_port() >>
-<% set startup %>
-            {{- if $startsClosed }}
-            exec:
-              command: ["sh", "/scripts/opening.sh"]
-<< startup_timing(2, "div (add (int $.Values.brokers.pod.startupSeconds) " ~ (replicaWait + 1) ~ ") 2", 60) >>
-            {{- else if or (eq $number 0) $.Values.controllers.enabled }}
-            exec:
-              command: ["sh", "/scripts/opening.sh"]
-<< startup_timing(5, "div (add (int $.Values.brokers.pod.startupSeconds) 4) 5", 60) >>
-            {{- else }}
-<< listens("brokers", "{{ $port }}") >>
-            {{- end }}
-<%- endset %>
-<< probes("brokers", "{{ $port }}", startup) >>
+<< status_port("$port") >>
+<< probes("brokers") >>
           resources:
             {{- include "rocketmq.resources" $.Values.brokers.resources | nindent 12 }}
 << container_security(10) >>
@@ -214,6 +188,9 @@ spec:
     - name: fast
       port: {{ sub $port << fastBelow >> }}
       targetPort: {{ sub $port << fastBelow >> }}
+    - name: status
+      port: {{ sub $port 1 }}
+      targetPort: {{ sub $port 1 }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet

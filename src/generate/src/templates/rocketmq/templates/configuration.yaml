@@ -1,4 +1,4 @@
-{{/* The scripts of the pods, and what brokers read at start. */}}
+{{/* What brokers read at start. */}}
 <% from "shared/macros" import metadata %>
 {{/* What brokers read at start: takes the root with `online` in it, false to leave out what a running broker takes too. */}}
 {{- define "rocketmq.brokerConfiguration" }}
@@ -29,7 +29,7 @@ metricsPromExporterHost=0.0.0.0
 metricsPromExporterPort=<< metricsPort >>
 {{- end }}
 {{- if .Values.accessControl.secretName }}
-<# What signs stands in the Secret; the start script adds it, and what these keys are to version 4. #>
+<# What signs stands in the Secret; the pod program adds it, and what these keys are to version 4. #>
 authenticationEnabled={{ .Values.accessControl.enforced }}
 authenticationProvider=<< authentication >>.provider.DefaultAuthenticationProvider
 authenticationMetadataProvider=<< authentication >>.provider.LocalAuthenticationMetadataProvider
@@ -38,7 +38,7 @@ authorizationProvider=<< authorization >>.provider.DefaultAuthorizationProvider
 authorizationMetadataProvider=<< authorization >>.provider.LocalAuthorizationMetadataProvider
 {{- end }}
 {{- if .Values.controllers.enabled }}
-<# A broker that is named by its role gets this from mode.sh, once its volume is converted. #>
+<# A broker that is named by its role gets this from its pod program, once its volume is converted. #>
 {{- if include "rocketmq.numbersBrokers" . }}
 enableControllerMode=true
 {{- end }}
@@ -67,23 +67,12 @@ updateNameServerAddrPeriod=3000
 enableShutdownGracefully=true
 shutdownWaitTimeSeconds=2
 {{- end }}
-apiVersion: v1
-kind: ConfigMap
-<< metadata('{{ include "rocketmq.fullName" $ }}-scripts') >>
-data:
-  namespace: {{ .Release.Namespace | quote }}
-  {{- include "rocketmq.pinFiles" . | nindent 2 }}
-<# Indented by hand: of an empty line, nindent would make one of spaces. #>
-<% for script in ["absence.sh", "asking.sh", "broker.sh", "cli.sh", "continuity.sh", "controller.sh", "credentials.sh", "damage.sh", "drain.sh", "empty-master.sh", "epoch.sh", "java.sh", "memory.sh", "mode.sh", "name-server.sh", "namespace.sh", "opening.sh", "pause.sh", "pins.sh", "orders.sh", "outdated.sh", "programs.sh", "proxy.sh", "registration.sh", "remoting.bash", "remoting.sh", "salvage.sh", "start-without.sh", "store.sh", "tables.sh", "volume.sh"] %>
-  << script >>: |
-{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/<< script >>" | trimSuffix "\n") "    ${1}" }}
-<% endfor %>
 {{- if .Values.brokers.enabled }}
----
 apiVersion: v1
 kind: ConfigMap
 << metadata('{{ include "rocketmq.fullName" $ }}-brokers') >>
 data:
+  {{- include "rocketmq.pinFiles" . | nindent 2 }}
   name-servers: {{ include "rocketmq.brokerNameServerList" . | quote }}
   # The hosts of all that may be masters, with their ports where those are not the usual one: a master is only drained while that of
   # another group takes messages.

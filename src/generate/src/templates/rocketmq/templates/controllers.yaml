@@ -2,8 +2,8 @@
 <% from "shared/pods" import disruption_budget %>
 <% from "shared/guards" import protected %>
 <% from "shared/macros" import metadata, container_security, pod_start, affinity, claims %>
-<% from "macros" import before, environment, mounts, probes, volumes, metered, metrics_port %>
-{{/* What a controller reads at start, but who it is: that its start script knows. */}}
+<% from "macros" import before, environment, mounts, probes, run_program, status_port, volumes, metered, metrics_port %>
+{{/* What a controller reads at start, but who it is: that its pod program knows. */}}
 {{- define "rocketmq.controllerConfiguration" }}
 {{- $set := printf "%s-controller" (include "rocketmq.fullName" .) }}
 {{- $peers := list }}
@@ -138,12 +138,7 @@ spec:
         - name: controller
           image: {{ include "rocketmq.image" (dict "root" . "image" .Values.controllers.image) | quote }}
           imagePullPolicy: {{ .Values.controllers.image.pullPolicy }}
-          command: ["sh", "/scripts/controller.sh"]
-          env:
-            - name: MIDSHIPS_HEAP_MEGABYTES
-              value: {{ include "rocketmq.heap.controllers" . | quote }}
-            - name: MIDSHIPS_DIRECT_MEMORY_MEGABYTES
-              value: {{ include "rocketmq.directMemory.controllers" . | quote }}
+<< run_program("controllers", "controller", controller.port) >>
             - name: MIDSHIPS_CONSENSUS
               value: {{ .Values.controllers.consensus }}
             - name: MIDSHIPS_DOMAIN
@@ -155,7 +150,8 @@ spec:
             - name: raft
               containerPort: << controller.raftPort >>
 << metrics_port() >>
-<< probes("controllers", controller.port) >>
+<< status_port(controller.port) >>
+<< probes("controllers") >>
           resources:
             {{- include "rocketmq.resources" .Values.controllers.resources | nindent 12 }}
 << container_security(10) >>

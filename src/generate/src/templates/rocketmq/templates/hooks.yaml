@@ -1,6 +1,7 @@
 <# Also the source of post-upgrade.yaml, which includes it with `is_after`. #>
 <% set phase = "after" if is_after is defined else "before" %>
 <% from "shared/macros" import hook_job %>
+<% from "shared/pod-program" import old_scripts_rule %>
 <% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, pruning_rules, volume_rules %>
 <% from "shared/hooks" import bound, common_rules, log_rule, node_loss_rule, object, pinning_rules, removals %>
 <% macro brokers(before, after, is_elected='(include "rocketmq.numbersBrokers" $)') %>
@@ -208,7 +209,8 @@ rules:
     verbs: [patch<% if phase == "after" %>, delete<% else %>{{ if $.midships.openShift }}, delete{{ end }}<% endif %>]
 << volume_rules(phase, [("brokers", "$.Values.brokers.enabled"), ("nameServers", '(eq $.Values.nameServers.source "Own")'),
   ("controllers", "$.Values.brokers.enabled $.Values.controllers.enabled")], servers(""), servers("data-")) >>
-<< guard_rules(phase, brokers("", "-0") ~ "\n" ~ counted("", "name-server", mostNameServers), '$.Values.tls.secretName (eq (toString $.Values.outside.advertise) "LoadBalancer")') >>
+<< guard_rules(phase, brokers("", "-0") ~ "\n" ~ counted("", "name-server", mostNameServers)) >>
+<< old_scripts_rule(phase) >>
 << pruning_rules(phase, members ~ "\n" ~ removed_sets() if phase == "before" else brokers("", ""), "broker", "brokers") >>
 << bound(phase, needs) >>
 ---

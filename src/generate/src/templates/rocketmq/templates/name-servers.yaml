@@ -2,7 +2,7 @@
 <% from "shared/pods" import disruption_budget %>
 <% from "shared/guards" import protected %>
 <% from "shared/macros" import metadata, container_security, pod_start, affinity, claims %>
-<% from "macros" import before, environment, mounts, probes, volumes %>
+<% from "macros" import before, environment, mounts, probes, run_program, status_port, volumes %>
 {{/* The pod of a name server, as its StatefulSet has it. */}}
 {{- define "rocketmq.nameServerTemplate" }}
     metadata:
@@ -26,12 +26,7 @@
         - name: name-server
           image: {{ include "rocketmq.image" (dict "root" . "image" .Values.nameServers.image) | quote }}
           imagePullPolicy: {{ .Values.nameServers.image.pullPolicy }}
-          command: ["sh", "/scripts/name-server.sh"]
-          env:
-            - name: MIDSHIPS_HEAP_MEGABYTES
-              value: {{ include "rocketmq.heap.nameServers" . | quote }}
-            - name: MIDSHIPS_DIRECT_MEMORY_MEGABYTES
-              value: {{ include "rocketmq.directMemory.nameServers" . | quote }}
+<< run_program("nameServers", "name-server", nameServerPort) >>
             {{- with .Values.nameServers.configuration }}
             {{- $lines := list }}
             {{- range $key, $value := . }}
@@ -44,7 +39,8 @@
           ports:
             - name: name-server
               containerPort: << nameServerPort >>
-<< probes("nameServers", nameServerPort) >>
+<< status_port(nameServerPort) >>
+<< probes("nameServers") >>
           resources:
             {{- include "rocketmq.resources" .Values.nameServers.resources | nindent 12 }}
 << container_security(10) >>

@@ -40,7 +40,7 @@ spec:
         - port: << controller.raftPort >>
         - port: << proxyGrpcPort >>
         - port: << proxyRemotingPort >>
-    # The HA port sends every message, without authentication.
+    # The HA port sends every message, without authentication. The status port tells starting peers how new a volume is.
     - from:
         - podSelector:
             matchLabels:
@@ -51,6 +51,7 @@ spec:
               midships/metrics: {{ include "rocketmq.fullName" . }}-recorder
       ports:
         - port: {{ ternary "replication" << replicationPort >> $.Values.outside.nodePorts }}
+        - port: status
     # Brokers, proxies, consoles and hook Jobs of other releases, which may share the name servers, whatever the clients are.
     - from:
         - namespaceSelector: {{ include "rocketmq.admittedNamespaces" . }}

@@ -1,7 +1,7 @@
 {{/* The proxies: their configuration, a Service, a PodDisruptionBudget and a Deployment. */}}
 <% from "shared/pods" import disruption_budget %>
 <% from "shared/macros" import balanced_by, metadata, container_security, pod_start, affinity %>
-<% from "macros" import before, environment, mounts, probes, volumes, metered, metrics_port %>
+<% from "macros" import before, environment, mounts, probes, run_program, status_port, volumes, metered, metrics_port %>
 {{/* What a proxy reads at start. */}}
 {{- define "rocketmq.proxyConfiguration" }}
 {{- $cluster := include "rocketmq.clusterName" . }}
@@ -24,11 +24,11 @@
    consumer, whose queues nobody reads, until it has not been heard of for so long; the product's default is 120 s. #>
 {{- $defaults := dict "channelExpiredTimeout" 70000 }}
 {{- if .Values.tls.secretName }}
-<# How often a proxy looks whether its certificate has changed; the product's default is an hour. Where it is, the start script adds. #>
+<# How often a proxy looks whether its certificate has changed; the product's default is an hour. Where it is, the pod program adds. #>
 {{- $_ := set $defaults "tlsCertWatchIntervalMs" 5000 }}
 {{- end }}
 {{- if .Values.accessControl.secretName }}
-<# What signs stands in the Secret; the start script adds it, and without the first key a proxy does not use it. #>
+<# What signs stands in the Secret; the pod program adds it, and without the first key a proxy does not use it. #>
 {{- $own = merge $own (dict
   "enableAclRpcHookForClusterMode" true
   "authenticationEnabled" .Values.accessControl.enforced
@@ -48,6 +48,7 @@ kind: ConfigMap
 << metadata("{{ $name }}", "proxy") >>
 data:
   name-servers: {{ include "rocketmq.nameServerList" . | quote }}
+  {{- include "rocketmq.pinFiles" . | nindent 2 }}
   rmq-proxy.json: |
     {{- include "rocketmq.proxyConfiguration" . | nindent 4 }}
 ---
@@ -116,17 +117,9 @@ spec:
         - name: proxy
           image: {{ include "rocketmq.image" (dict "root" . "image" .Values.proxy.image) | quote }}
           imagePullPolicy: {{ .Values.proxy.image.pullPolicy }}
-          command: ["sh", "/scripts/proxy.sh"]
-          lifecycle:
-            preStop:
-              exec:
-                # Until no node sends anybody here any more.
-                command: ["sleep", "<< proxyLeave >>"]
-          env:
-            - name: MIDSHIPS_HEAP_MEGABYTES
-              value: {{ include "rocketmq.heap.proxy" . | quote }}
-            - name: MIDSHIPS_DIRECT_MEMORY_MEGABYTES
-              value: {{ include "rocketmq.directMemory.proxy" . | quote }}
+<< run_program("proxy", "proxy", proxyGrpcPort, proxyRemotingPort) >>
+            - name: MIDSHIPS_LEAVE_SECONDS
+              value: "<< proxyLeave >>"
             - name: MIDSHIPS_CLUSTER
               value: {{ include "rocketmq.clusterName" . | quote }}
             - name: MIDSHIPS_PATIENCE_SECONDS
@@ -138,7 +131,8 @@ spec:
             - name: remoting
               containerPort: << proxyRemotingPort >>
 << metrics_port() >>
-<< probes("proxy", proxyGrpcPort) >>
+<< status_port(proxyRemotingPort) >>
+<< probes("proxy") >>
           resources:
             {{- include "rocketmq.resources" .Values.proxy.resources | nindent 12 }}
 << container_security(10) >>
