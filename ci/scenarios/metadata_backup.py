@@ -163,6 +163,6 @@ def archive(trial: Trial) -> None:
     """The manual's stream keeps what an exchange routes, and replays it twice."""
     with trial.bed.namespace("accept-rabbitmq-archive") as namespace:
         release = RabbitMQ(trial, namespace, values={"replicas": 1})
-        release.change(Guide(release, "broker-backup.md").save("values.yaml", "events-archive"))
+        release.change(Guide(release, "rabbitmq/backup.md").save("values.yaml", "events-archive"))
         release.install()
         trial.equal(run(release, REPLAY), "first second\n" * 2, "the replayed messages")

@@ -131,7 +131,7 @@ fn log(chain: &LogChain) -> Vec<u8> {
     })
 }
 
-/// `docs/backup-storage.md` states these numbers.
+/// `docs/disaster-recovery.md#requests-per-day` states these numbers.
 #[test]
 fn an_upload_takes_three_requests() {
     for (is_write_once, expected) in [

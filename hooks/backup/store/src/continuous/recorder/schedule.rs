@@ -146,7 +146,7 @@ mod tests {
         (0..DAY).filter_map(upload).collect()
     }
 
-    /// `docs/backup-storage.md` states these numbers.
+    /// `docs/disaster-recovery.md#requests-per-day` states these numbers.
     #[test]
     fn the_uploads_of_a_day() {
         let uploads = |seconds, slots, is_busy| day(seconds, slots, &|_| is_busy).len();
