@@ -11,7 +11,7 @@ const MAGIC_CODES: [u32; 2] = [0xdaa3_20a7, 0xdaa3_20ab];
 /// A replica can end inside a message, whose body may be 4 MiB of zeros.
 const LONGEST_ZEROS: u64 = 8 << 20;
 
-/// The offset at which a file of the commit log or of a queue begins. RocksDB's files have shorter names.
+/// The offset at which a file of the commit log or of a queue begins. The files of `RocksDB` have shorter names.
 #[must_use]
 pub fn first_offset(path: &str) -> Option<u64> {
     let name = path.rsplit('/').next()?;

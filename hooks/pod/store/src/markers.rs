@@ -66,7 +66,7 @@ impl Volume {
         self.has("held") && !self.is_newer(LOCK, "held")
     }
 
-    /// Whether a directory is a RocksDB database. Its files fit together only as of one moment.
+    /// Whether a directory is a `RocksDB` database. Its files fit together only as of one moment.
     pub fn is_database(&self, directory: &str) -> bool {
         self.has(&format!("{directory}/CURRENT"))
     }

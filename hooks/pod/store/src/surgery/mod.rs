@@ -58,7 +58,7 @@ pub fn run(
         ["send", ref parts @ ..] => archive::pack(volume, parts, out)?,
         ["send-metadata"] => archive::pack_metadata(volume, pod, out)?,
         [verb @ ("send-state" | "send-other-queues")] => {
-            archive::pack_rest(volume, verb == "send-state", out)?
+            archive::pack_rest(volume, verb == "send-state", out)?;
         }
         ["receive", name, stage] => stages::receive(volume, name, stage, input)?,
         ["stage", name, stage] => stages::add(volume, name, stage)?,
@@ -67,7 +67,7 @@ pub fn run(
             volume.patch(&file, 0, &hex::decode(bytes).map_err(io::Error::other)?)?;
         }
         ["activate", name, stage, topics, ref expired @ ..] => {
-            stages::activate(volume, name, stage, topics, expired)?
+            stages::activate(volume, name, stage, topics, expired)?;
         }
         ["set-ends", directory, ref ends @ ..] => {
             if let Some(name) = directory.strip_prefix(stages::INCOMING) {
@@ -76,11 +76,11 @@ pub fn run(
             queues::set_ends(volume, directory, ends)?;
         }
         ["seal", name, stage, first_file, epoch] => {
-            stages::seal(volume, name, stage, first_file, epoch)?
+            stages::seal(volume, name, stage, first_file, epoch)?;
         }
         ["open-stage", stage, digest] => stages::open(volume, stage, digest, out)?,
         ["write", file, block, length] => {
-            stages::write(volume, file, number(block)?, number(length)?, input)?
+            stages::write(volume, file, number(block)?, number(length)?, input)?;
         }
         ["offer", stage, file_size] => stages::offer(volume, stage, number(file_size)?, out)?,
         ["prune", length] => {

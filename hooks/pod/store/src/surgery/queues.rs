@@ -39,9 +39,19 @@ pub(super) fn set_ends(volume: &Volume, store: &str, words: &[&str]) -> io::Resu
 }
 
 /// Writes to a file of so many entries, from a queue offset on.
-fn write_entries(volume: &Volume, name: &str, entries: u64, offset: u64, bytes: &[u8]) -> io::Result<()> {
+fn write_entries(
+    volume: &Volume,
+    name: &str,
+    entries: u64,
+    offset: u64,
+    bytes: &[u8],
+) -> io::Result<()> {
     volume.change(name, |path| {
-        let file = OpenOptions::new().write(true).create(true).truncate(false).open(path)?;
+        let file = OpenOptions::new()
+            .write(true)
+            .create(true)
+            .truncate(false)
+            .open(path)?;
         file.set_len(entries * ENTRY)?;
         file.write_all_at(bytes, offset % entries * ENTRY)
     })
@@ -61,7 +71,10 @@ fn set_end(volume: &Volume, queue: &str, entries: u64, from: u64, to: u64) -> io
         }
         if let Some((file, index)) = &last {
             // If it were cut in place, a repeated command could take its length for that of a whole file.
-            let (cut, kept) = (format!("{queue}/.cut"), volume.bytes(file, 0, (index + 1) * ENTRY));
+            let (cut, kept) = (
+                format!("{queue}/.cut"),
+                volume.bytes(file, 0, (index + 1) * ENTRY),
+            );
             volume.remove(&cut)?;
             write_entries(volume, &cut, entries, 0, &kept)?;
             volume.rename(&cut, file)?;

@@ -141,7 +141,7 @@ pub(super) fn seal(
 ) -> io::Result<()> {
     /// Recovery would otherwise add the timer messages since the checkpoint to the wheel a second time.
     const MASTER_TIMER_OFFSET: u64 = 24;
-    let (directory, state) = (received(volume, name)?, format!("{stage}/.state"));
+    let (directory, metadata) = (received(volume, name)?, format!("{stage}/.state"));
     // A repeated command finds an empty stage.
     if volume.has(&format!("{stage}/checkpoint")) && !volume.has("seed") {
         if volume.epoch().is_some() {
@@ -154,20 +154,23 @@ pub(super) fn seal(
         } else {
             volume.write(&format!("{stage}/.first"), &format!("{first_file}\n"))?;
         }
-        volume.remove(&state)?;
+        volume.remove(&metadata)?;
         if volume.has(&format!("{directory}/config")) {
             volume.patch(
                 &format!("{directory}/config/timercheck"),
                 MASTER_TIMER_OFFSET,
                 FAR,
             )?;
-            volume.make_directory(&state)?;
+            volume.make_directory(&metadata)?;
             for part in volume.names(&directory) {
                 if part == "config" || part.starts_with("timer") {
-                    volume.rename(&format!("{directory}/{part}"), &format!("{state}/{part}"))?;
+                    volume.rename(
+                        &format!("{directory}/{part}"),
+                        &format!("{metadata}/{part}"),
+                    )?;
                 }
             }
-            volume.write(&format!("{state}/.copied"), "")?;
+            volume.write(&format!("{metadata}/.copied"), "")?;
         }
         complete(volume, &directory, stage, &[])?;
         volume.rename(stage, "seed")?;
@@ -263,9 +266,18 @@ pub(super) fn offer(
         volume.sync()?;
         volume.rename(stage, "replacement")?;
     }
-    let is_at = |place: &str| volume.read(&format!("{place}/midships-restored")).trim_end() == stage;
+    let is_at = |place: &str| {
+        volume
+            .read(&format!("{place}/midships-restored"))
+            .trim_end()
+            == stage
+    };
     if is_at("replacement") {
-        for name in ["restore", "replacement/midships-ages", "replacement/midships-digest"] {
+        for name in [
+            "restore",
+            "replacement/midships-ages",
+            "replacement/midships-digest",
+        ] {
             volume.remove(name)?;
         }
     }

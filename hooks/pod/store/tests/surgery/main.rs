@@ -19,7 +19,10 @@ const TIMES: &str = "physicallogical_index___flushed_confirm_";
 
 fn run(volume: &Volume, command: &str, mut input: &[u8], out: &mut dyn Write) -> io::Result<()> {
     let words: Vec<_> = command.split(' ').collect();
-    let pod = Pod { named_id: Some(1), abilities: &[] };
+    let pod = Pod {
+        named_id: Some(1),
+        abilities: &[],
+    };
     surgery::run(volume, pod, &words, &mut input, out).map(drop)
 }
 
@@ -206,7 +209,10 @@ fn a_seed_is_sealed_beside_the_store_for_the_epoch_of_its_donor() {
             ask(replica, "seal a restore/s 2 7").map(drop)
         });
         assert_eq!(replica.names(""), ["seed", "store"]);
-        assert_eq!(ask(&replica, "parts seed").unwrap(), ask(&master, "parts store").unwrap());
+        assert_eq!(
+            ask(&replica, "parts seed").unwrap(),
+            ask(&master, "parts store").unwrap()
+        );
         assert_eq!(replica.read(first), "2\n");
         assert_eq!(replica.read("seed/.epoch") == "7\n", !epochs.is_empty());
         assert_eq!(replica.names("seed/.state"), ["config", "timerwheel"]);
@@ -281,7 +287,11 @@ fn a_staged_queue_is_cut_and_padded_at_any_offset_of_any_file() {
             let exists = first < to && (from > 0 || to <= first + PER_FILE);
             let offsets = (first..first + PER_FILE).filter(|_| exists);
             let expected: Vec<_> = offsets.flat_map(entry).collect();
-            assert_eq!(disk.bytes(&name(first), 0, 99), expected, "{command}: {first}");
+            assert_eq!(
+                disk.bytes(&name(first), 0, 99),
+                expected,
+                "{command}: {first}"
+            );
         }
     }
 }
@@ -331,7 +341,10 @@ fn a_broker_is_registered_again_only_while_it_is_held() {
     let written = disk.modified(CHECKPOINT);
     ask(&disk, "register").unwrap();
     assert_eq!((disk.controller_id(), disk.epoch()), (None, Some(0)));
-    assert_eq!(disk.read(CHECKPOINT), TIMES.replace("confirm", "\x7fonfirm"));
+    assert_eq!(
+        disk.read(CHECKPOINT),
+        TIMES.replace("confirm", "\x7fonfirm")
+    );
     assert_eq!(disk.modified(CHECKPOINT), written);
 
     for command in ["register", "register-empty"] {

@@ -7,9 +7,11 @@ use midships_pod_store::Volume;
 use midships_pod_store::commit_log::first_offset;
 use midships_pod_store::markers::{ABORT, CHECKPOINT, EPOCHS, LOCK};
 
-use crate::{files, log};
+use crate::log;
 
 const QUEUES: &str = "store/consumequeue";
+/// Becomes `reindex` when all damaged queues are set aside. Without that mark, recovery would rebuild only their newest entries.
+const SALVAGING: &str = "salvaging";
 
 /// The first fault of the commit log.
 pub(in crate::rocketmq) fn commit_log_fault(
@@ -83,6 +85,9 @@ pub(super) fn damaged_queue_files(volume: &Volume) -> (Vec<String>, u64) {
 /// The first consume queue that has lost entries. The commit log cannot restore them exactly: it still has the messages of deleted topics,
 /// and no longer has the offsets of expired ones.
 pub(in crate::rocketmq) fn queue_fault(volume: &Volume) -> Option<String> {
+    if volume.has(SALVAGING) {
+        return Some("the salvage of a consume queue has not finished".to_owned());
+    }
     let (damaged, full) = damaged_queue_files(volume);
     let is_mended = |file: &String| {
         // Entries have 20 bytes and no gaps. If an unused one remains, the cut has removed only zeros.
@@ -100,8 +105,9 @@ pub(in crate::rocketmq) fn queue_fault(volume: &Volume) -> Option<String> {
 }
 
 /// Moves the damaged queues out of the store, and has crash recovery build them again.
-pub(super) fn set_queues_aside(volume: &Volume) -> io::Result<()> {
-    let kept = format!("before-{}", files::now());
+pub(super) fn set_queues_aside(volume: &Volume, time: u64) -> io::Result<()> {
+    let kept = format!("before-{time}");
+    volume.write(SALVAGING, "")?;
     volume.make_directory(&kept)?;
     volume.write(ABORT, "")?;
     if volume.has(CHECKPOINT) {
@@ -124,5 +130,6 @@ pub(super) fn set_queues_aside(volume: &Volume) -> io::Result<()> {
             "rebuilding /data/{QUEUES}/{queue} from the commit log; its files are kept in /data/{kept}/consumequeue/{queue}"
         ));
     }
-    volume.write("reindex", "")
+    volume.rename(SALVAGING, "reindex")?;
+    volume.sync()
 }

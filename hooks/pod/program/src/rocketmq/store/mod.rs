@@ -77,7 +77,7 @@ pub(crate) fn operate(words: &[&str]) -> Result {
 pub(crate) fn salvage(arguments: &[&str]) -> Result {
     let volume = volume();
     match (arguments, files::exists(CHECKING_QUEUES)) {
-        ([], true) => Ok(damage::set_queues_aside(&volume)?),
+        ([], true) => Ok(damage::set_queues_aside(&volume, files::now())?),
         ([], false) => Err("the broker is not waiting for a consume queue, so nothing was changed".into()),
         // A broker starts without a queue whose whole directory is gone.
         (["reindex"], false) if volume.has(LOCK) => {

@@ -106,10 +106,8 @@ fn prune_queues(volume: &Volume) -> io::Result<()> {
             for topic in ["consumequeue", "consumequeue_ext", "batchconsumequeue"]
                 .map(|kind| format!("store/{kind}/{topic}"))
             {
-                if volume.has(&format!("{topic}/{id}")) {
-                    volume.remove(&format!("{topic}/{id}"))?;
-                    accept_removals(volume, &topic)?;
-                }
+                volume.remove(&format!("{topic}/{id}"))?;
+                accept_removals(volume, &topic)?;
             }
         }
     }
@@ -145,7 +143,10 @@ fn remove_timer(volume: &Volume) -> io::Result<()> {
 /// Merges the older commit log files and their queues into the store, if the log that they lead up to is still there.
 fn merge_seed(volume: &Volume) -> io::Result<()> {
     // After an election, the donor's queues and metadata may no longer apply.
-    if !volume.has("seed") || volume.read("seed/.epoch").trim().parse().ok() != volume.epoch() {
+    if !volume.has("seed")
+        || volume.is_empty()
+        || volume.read("seed/.epoch").trim().parse().ok() != volume.epoch()
+    {
         return volume.remove("seed");
     }
     // The master's metadata and timer wheel replace the replica's, if the copy is fresh.

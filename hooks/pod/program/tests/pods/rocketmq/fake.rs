@@ -77,11 +77,16 @@ impl Server {
         match (request.code, state.bodies.get(&request.code).cloned()) {
             (_, Some(body)) => frame.body = body.to_string().into(),
             (SETTINGS, _) if !state.settings.is_empty() => {
-                let lines = state.settings.iter().map(|(name, value)| format!("{name}={value}\n"));
+                let lines = state
+                    .settings
+                    .iter()
+                    .map(|(name, value)| format!("{name}={value}\n"));
                 frame.body = lines.flat_map(String::into_bytes).collect();
             }
             (UPDATE, _) if !state.settings.is_empty() && !state.is_immutable => {
-                state.settings.extend(properties::from_java(&request.body).unwrap());
+                state
+                    .settings
+                    .extend(properties::from_java(&request.body).unwrap());
             }
             _ => frame.code = 1,
         }
@@ -101,25 +106,39 @@ impl Server {
     }
 
     pub(super) fn set(&self, name: &str, value: &str) {
-        self.state().settings.insert(name.to_owned(), value.to_owned());
+        self.state()
+            .settings
+            .insert(name.to_owned(), value.to_owned());
     }
 
     pub(super) fn count(&self, code: i32) -> usize {
-        self.state().received.iter().filter(|it| **it == code).count()
+        self.state()
+            .received
+            .iter()
+            .filter(|it| **it == code)
+            .count()
     }
 
     pub(super) fn end_log_at(&self, end: u64) {
-        self.reply(RUNTIME, json!({"table": {"commitLogMaxOffset": end.to_string()}}));
+        self.reply(
+            RUNTIME,
+            json!({"table": {"commitLogMaxOffset": end.to_string()}}),
+        );
     }
 
     /// Becomes the leading controller. A record has the master and the in-sync brokers: their ID, address, and whether they are alive.
     pub(super) fn lead(&self, master: Option<i64>, in_sync: &[(i64, &str, bool)]) {
         let listed = in_sync.iter().map(|(id, address, alive)| json!({"brokerId": id, "brokerAddress": address, "alive": alive}));
-        let mut record = json!({"inSyncReplicas": listed.collect::<Vec<_>>(), "notInSyncReplicas": []});
+        let mut record =
+            json!({"inSyncReplicas": listed.collect::<Vec<_>>(), "notInSyncReplicas": []});
         if let Some(id) = master {
             record["masterBrokerId"] = id.into();
         }
-        let groups = if in_sync.is_empty() { json!({}) } else { json!({"g": record}) };
+        let groups = if in_sync.is_empty() {
+            json!({})
+        } else {
+            json!({"g": record})
+        };
         self.reply(ELECTIONS, json!({"replicasInfoTable": groups}));
     }
 
@@ -129,7 +148,10 @@ impl Server {
         let response = format!("HTTP/1.1 200 OK\r\n\r\n{facts}");
         std::thread::spawn(move || {
             for mut stream in listener.incoming().flatten() {
-                BufReader::new(&stream).lines().map_while(Result::ok).find(String::is_empty);
+                BufReader::new(&stream)
+                    .lines()
+                    .map_while(Result::ok)
+                    .find(String::is_empty);
                 drop(stream.write_all(response.as_bytes()));
             }
         });

@@ -44,7 +44,10 @@ fn broker(id: &str) -> Pod {
 impl Pod {
     fn install_broker(&self, version: &str) {
         self.remove("opt/rocketmq/lib");
-        self.put(&format!("opt/rocketmq/lib/rocketmq-broker-{version}.jar"), "");
+        self.put(
+            &format!("opt/rocketmq/lib/rocketmq-broker-{version}.jar"),
+            "",
+        );
     }
 
     /// Gives it a store whose log ends at 100, and whose broker ran so many seconds ago. Returns that time.
@@ -82,7 +85,9 @@ impl Pod {
         self.spawn("prepare");
         let mut reason = String::new();
         until(|| {
-            reason = self.read(UNREADY).replace("the server has not started yet", "");
+            reason = self
+                .read(UNREADY)
+                .replace("the server has not started yet", "");
             !reason.is_empty() || self.exit_status().is_some()
         });
         match self.exit_status() {
@@ -103,13 +108,19 @@ impl Pod {
     fn assert_start(&mut self, reason: &str) {
         match self.start_broker() {
             Ok(_) => assert_eq!(reason, "", "the broker starts"),
-            Err(found) => assert!(!reason.is_empty() && found.contains(reason), "{reason:?}: {found}"),
+            Err(found) => assert!(
+                !reason.is_empty() && found.contains(reason),
+                "{reason:?}: {found}"
+            ),
         }
     }
 
     /// Starts a fake broker with the settings of a start.
     fn serve(&mut self) -> Server {
-        let (settings, own) = (self.start_broker().unwrap(), Server::at("127.0.0.1", self.port));
+        let (settings, own) = (
+            self.start_broker().unwrap(),
+            Server::at("127.0.0.1", self.port),
+        );
         own.state().settings = settings;
         own
     }
@@ -129,7 +140,10 @@ impl Pod {
 
 /// A broker's ID, or `elected` if the controllers grant it.
 fn role(settings: &Settings) -> &str {
-    match (settings.get("brokerId"), settings.get("enableControllerMode")) {
+    match (
+        settings.get("brokerId"),
+        settings.get("enableControllerMode"),
+    ) {
         (Some(id), None) => id,
         (None, Some(on)) if on == "true" => "elected",
         _ => panic!("{settings:?}"),

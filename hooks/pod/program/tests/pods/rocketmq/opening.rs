@@ -11,12 +11,18 @@ const ALONE: &str = "waiting for a replica to connect";
 
 fn list(name_server: &Server, address: &str) {
     let group = json!({"cluster": "c", "brokerName": "g", "brokerAddrs": {"0": address}});
-    name_server.reply(LISTING, json!({"brokerAddrTable": {"g": group}, "clusterAddrTable": {}}));
+    name_server.reply(
+        LISTING,
+        json!({"brokerAddrTable": {"g": group}, "clusterAddrTable": {}}),
+    );
 }
 
 fn name_servers(pod: &Pod) -> [Server; 2] {
     let servers = [(); 2].map(|()| Server::new("127.0.0.1"));
-    pod.put("config/brokers/name-servers", servers.each_ref().map(Server::address).join(";"));
+    pod.put(
+        "config/brokers/name-servers",
+        servers.each_ref().map(Server::address).join(";"),
+    );
     servers
 }
 
@@ -41,7 +47,9 @@ fn synchronous(version: &str) -> (Pod, Server) {
 }
 
 fn confirm(master: &Server, offsets: &[u64]) {
-    let replicas = offsets.iter().map(|offset| json!({"addr": "r:1", "slaveAckOffset": offset, "diff": 0, "inSync": true}));
+    let replicas = offsets
+        .iter()
+        .map(|offset| json!({"addr": "r:1", "slaveAckOffset": offset, "diff": 0, "inSync": true}));
     master.reply(REPLICATION, json!({
         "master": true, "masterCommitLogMaxOffset": 100, "inSyncSlaveNums": 0, "haConnectionInfo": replicas.collect::<Vec<_>>(),
     }));
@@ -54,26 +62,31 @@ fn permission(master: &Server) -> String {
 #[test]
 fn a_master_is_ready_only_when_each_name_server_that_responds_lists_it() {
     let kinds = [Some(true), Some(false), None];
-    each(kinds.iter().flat_map(|one| kinds.map(|other| [*one, other])), |lists| {
-        let mut pod = broker("0");
-        pod.put(DECLARED, "brokerPermission=6\n");
-        let (own, servers) = (pod.serve(), name_servers(&pod));
-        for (server, lists) in servers.iter().zip(lists) {
-            if let Some(lists) = lists {
-                list(server, &(own.address() + if lists { "" } else { "1" }));
+    each(
+        kinds
+            .iter()
+            .flat_map(|one| kinds.map(|other| [*one, other])),
+        |lists| {
+            let mut pod = broker("0");
+            pod.put(DECLARED, "brokerPermission=6\n");
+            let (own, servers) = (pod.serve(), name_servers(&pod));
+            for (server, lists) in servers.iter().zip(lists) {
+                if let Some(lists) = lists {
+                    list(server, &(own.address() + if lists { "" } else { "1" }));
+                }
             }
-        }
-        pod.spawn("agent");
-        if lists.contains(&Some(false)) || lists == [None; 2] {
-            await_verdict(&pod, "the name servers do not list this broker");
-            assert!(own.count(UPDATE) > 0, "it is made to register");
-            for server in &servers {
-                list(server, &own.address());
+            pod.spawn("agent");
+            if lists.contains(&Some(false)) || lists == [None; 2] {
+                await_verdict(&pod, "the name servers do not list this broker");
+                assert!(own.count(UPDATE) > 0, "it is made to register");
+                for server in &servers {
+                    list(server, &own.address());
+                }
             }
-        }
-        await_verdict(&pod, "");
-        assert_eq!(permission(&own), "6");
-    });
+            await_verdict(&pod, "");
+            assert_eq!(permission(&own), "6");
+        },
+    );
 }
 
 #[test]
@@ -114,7 +127,10 @@ fn a_master_of_version_4_opens_only_some_time_after_a_replica_has_connected() {
         let mut ports = [pod.port + 1, 50_000];
         ports.rotate_left(usize::from(!is_incoming));
         let [local, remote] = ports;
-        pod.put("proc/net/tcp", format!("   2: 0A01F40A:{local:04X} 0B02F40A:{remote:04X} 01 00000000:00000000\n"));
+        pod.put(
+            "proc/net/tcp",
+            format!("   2: 0A01F40A:{local:04X} 0B02F40A:{remote:04X} 01 00000000:00000000\n"),
+        );
         let began = std::time::Instant::now();
         pod.spawn("agent");
         await_verdict(&pod, ALONE);

@@ -46,7 +46,10 @@ const STATES: [(&str, &[&str], &str, &str, usize); 20] = [
 ];
 
 fn fixtures() -> Volume {
-    Volume::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../hook/tests/released"))
+    Volume::new(concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../hook/tests/released"
+    ))
 }
 
 /// Checks a pod on the volume of each release in one state.
@@ -65,52 +68,84 @@ fn marks(pod: &Pod) -> String {
     let report = pod.store("volume");
     let words = report.lines().filter_map(|line| line.split(' ').next());
     let known = ["new-replica", "stale-queues", "restore", "seed", "held"];
-    words.filter(|it| known.contains(it)).collect::<Vec<_>>().join(" ")
+    words
+        .filter(|it| known.contains(it))
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 /// The commit log files of these stores.
 fn log_of(pod: &Pod, stores: &[&str]) -> BTreeMap<u64, Vec<u8>> {
     let volume = Volume::new(pod.path("data"));
     let files = stores.iter().flat_map(|store| volume.log_files(store));
-    files.map(|(offset, file)| (offset, std::fs::read(volume.path(&file)).unwrap())).collect()
+    files
+        .map(|(offset, file)| (offset, std::fs::read(volume.path(&file)).unwrap()))
+        .collect()
 }
 
 #[test]
 fn every_fixture_is_among_the_states() {
     let count = |release: &String| fixtures().names(&format!("{release}/broker-volumes")).len();
     let listed: usize = STATES.iter().map(|state| state.1.len()).sum();
-    assert_eq!(listed, fixtures().names("").iter().map(count).sum::<usize>());
+    assert_eq!(
+        listed,
+        fixtures().names("").iter().map(count).sum::<usize>()
+    );
 }
 
 #[test]
 fn every_volume_starts_with_all_its_messages_and_keeps_its_markers() {
-    let indexed = ["seed", "elected-seed", "replacement", "reindex", "index-everything"];
+    let indexed = [
+        "seed",
+        "elected-seed",
+        "replacement",
+        "reindex",
+        "index-everything",
+    ];
     for (state, releases, expected, markers, files) in STATES {
-        with(releases, state, if expected == "1" { "1" } else { "0" }, |mut pod| {
-            let mut log = log_of(&pod, &["store", "seed", "replacement"]);
-            log.retain(|_, _| files > 0);
-            if expected == "elected" {
-                pod.assert_start("this volume was converted for controllers");
-                assert!(!log_of(&pod, &["store"]).is_empty(), "{state}");
-                pod.controller().lead(Some(9), &[(9, "other:1", true)]);
-            }
-            if state == "elected-seed" {
-                pod.date("data/seed/.state/.copied", LONG_AGO);
-            }
-            // The container may end before its broker has run.
-            for _ in 0..2 {
-                let settings = pod.start_broker().unwrap();
-                assert_eq!((role(&settings), &*marks(&pod)), (expected, markers), "{state}");
-                let indexes_all = settings.contains_key("commitLogRecoverMaxNum");
-                assert_eq!(indexes_all, indexed.contains(&state), "{state}");
-                assert_eq!(pod.json("facts")["isPartial"], state == "partial-table");
-            }
-            assert!(log.len() == files && log_of(&pod, &["store"]) == log, "{state}");
-            let is_fixed = pod.store("volume").contains("fixed-role");
-            assert_eq!(is_fixed, expected != "elected", "{state}");
-            let has_topic = pod.read("data/store/config/topics.json").contains("\"orders\"");
-            assert_eq!(has_topic, files > 0, "{state}");
-        });
+        with(
+            releases,
+            state,
+            if expected == "1" { "1" } else { "0" },
+            |mut pod| {
+                let mut log = log_of(&pod, &["store", "seed", "replacement"]);
+                log.retain(|_, _| files > 0);
+                let place = if state == "replacement" {
+                    state
+                } else {
+                    "store"
+                };
+                let topics = pod.read(&format!("data/{place}/config/topics.json"));
+                if expected == "elected" {
+                    pod.assert_start("this volume was converted for controllers");
+                    assert!(!log_of(&pod, &["store"]).is_empty(), "{state}");
+                    pod.controller().lead(Some(9), &[(9, "other:1", true)]);
+                }
+                if state == "elected-seed" {
+                    pod.date("data/seed/.state/.copied", LONG_AGO);
+                }
+                // The container may end before its broker has run.
+                for _ in 0..2 {
+                    let settings = pod.start_broker().unwrap();
+                    assert_eq!(
+                        (role(&settings), &*marks(&pod)),
+                        (expected, markers),
+                        "{state}"
+                    );
+                    let indexes_all = settings.contains_key("commitLogRecoverMaxNum");
+                    assert_eq!(indexes_all, indexed.contains(&state), "{state}");
+                    assert_eq!(pod.json("facts")["isPartial"], state == "partial-table");
+                }
+                assert!(
+                    log.len() == files && log_of(&pod, &["store"]) == log,
+                    "{state}"
+                );
+                let is_fixed = pod.store("volume").contains("fixed-role");
+                assert_eq!(is_fixed, expected != "elected", "{state}");
+                let has_topics = pod.read("data/store/config/topics.json") == topics;
+                assert_eq!(has_topics, files > 0, "{state}");
+            },
+        );
     }
 }
 
@@ -129,7 +164,11 @@ fn a_volume_names_its_version_and_namespace() {
 fn the_staged_parts_of_a_seed_are_found() {
     with(RELEASES, "staged", "1", |pod| {
         let parts = pod.store("staged restore/shop-rocketmq-broker-0-master-0-8388608");
-        for part in ["checkpoint", "commitlog/00000000000000000000", "consumequeue/orders"] {
+        for part in [
+            "checkpoint",
+            "commitlog/00000000000000000000",
+            "consumequeue/orders",
+        ] {
             assert!(parts.lines().any(|line| line == part), "{part}: {parts}");
         }
     });
@@ -138,17 +177,23 @@ fn the_staged_parts_of_a_seed_are_found() {
 #[test]
 fn a_held_broker_waits_until_it_is_registered_or_the_hold_is_canceled() {
     for state in ["hold", "held"] {
-        each([("register", "elected"), ("cancel-hold", "0")], |(command, expected)| {
-            with(RELEASES, state, "0", |mut pod| {
-                pod.controller();
-                pod.assert_start("[broker-held]");
-                assert_has(&pod.store("volume"), "\nheld 0 0 ");
-                pod.store(command);
-                assert_eq!(role(&pod.await_settings()), expected);
-                assert_eq!(pod.has("data/store/epochFileCheckpoint"), expected == "elected");
-                assert_eq!(log_of(&pod, &["store"]).len(), 2);
-            });
-        });
+        each(
+            [("register", "elected"), ("cancel-hold", "0")],
+            |(command, expected)| {
+                with(RELEASES, state, "0", |mut pod| {
+                    pod.controller();
+                    pod.assert_start("[broker-held]");
+                    assert_has(&pod.store("volume"), "\nheld 0 0 ");
+                    pod.store(command);
+                    assert_eq!(role(&pod.await_settings()), expected);
+                    assert_eq!(
+                        pod.has("data/store/epochFileCheckpoint"),
+                        expected == "elected"
+                    );
+                    assert_eq!(log_of(&pod, &["store"]).len(), 2);
+                });
+            },
+        );
     }
 }
 
@@ -179,7 +224,10 @@ fn a_fresh_seed_from_an_elected_master_is_merged_only_in_its_epoch() {
             }
             pod.date("data/seed/.state/.copied", now().as_secs());
             pod.assert_start("");
-            assert_eq!((&*marks(&pod), log_of(&pod, &["store"]).len()), (markers, files));
+            assert_eq!(
+                (&*marks(&pod), log_of(&pod, &["store"]).len()),
+                (markers, files)
+            );
         });
     }
 }
@@ -231,13 +279,24 @@ fn the_evidence_of_an_intact_log_outlives_a_clean_restart_that_keeps_the_whole_l
 #[test]
 fn a_shortened_table_gets_the_entries_of_a_current_copy_and_keeps_its_own() {
     let tables = [
-        ("data/store/config/topics.json", "topicConfigTable", "topicName"),
-        ("data/store/config/subscriptionGroup.json", "subscriptionGroupTable", "groupName"),
+        (
+            "data/store/config/topics.json",
+            "topicConfigTable",
+            "topicName",
+        ),
+        (
+            "data/store/config/subscriptionGroup.json",
+            "subscriptionGroupTable",
+            "groupName",
+        ),
     ];
-    let entries = |pod: &Pod, file, key| serde_json::from_str::<Value>(&pod.read(file)).unwrap()[key].take();
-    each([(false, true), (true, true), (true, false)], |(has_newer, is_current)| {
-        with(SINCE_0_7, "replica", "1", |mut pod| {
-            let expected = tables.map(|(file, key, name)| {
+    let entries =
+        |pod: &Pod, file, key| serde_json::from_str::<Value>(&pod.read(file)).unwrap()[key].take();
+    each(
+        [(false, true), (true, true), (true, false)],
+        |(has_newer, is_current)| {
+            with(SINCE_0_7, "replica", "1", |mut pod| {
+                let expected = tables.map(|(file, key, name)| {
                 let mut whole = entries(&pod, file, key);
                 let newer = format!("{{\n\t\"{key}\":{{\n\t\t\"newer\":{{\n\t\t\t\"{name}\":\"newer\"\n\t\t}}\n\t}}\n}}");
                 pod.put(file, if has_newer { newer } else { pod.read(&format!("{file}.bak")) });
@@ -246,14 +305,18 @@ fn a_shortened_table_gets_the_entries_of_a_current_copy_and_keeps_its_own() {
                 whole.as_object_mut().unwrap().extend(left.as_object().unwrap().clone());
                 if is_current { whole } else { left }
             });
-            if !is_current {
-                // A broker of an older chart has run since, without updating the copy.
-                pod.date(LOCK, FAR_AHEAD);
-            }
-            pod.assert_start("");
-            assert_eq!(tables.map(|(file, key, _)| entries(&pod, file, key)), expected);
-        });
-    });
+                if !is_current {
+                    // A broker of an older chart has run since, without updating the copy.
+                    pod.date(LOCK, FAR_AHEAD);
+                }
+                pod.assert_start("");
+                assert_eq!(
+                    tables.map(|(file, key, _)| entries(&pod, file, key)),
+                    expected
+                );
+            });
+        },
+    );
 }
 
 /// `waiting` is a master whose start has not reached the broker. On `running`, a broker has locked the store since the record.
@@ -264,7 +327,10 @@ fn a_repeated_start_keeps_the_time_of_the_last_run() {
             let recorded = pod.read("data/last-run").trim().parse().unwrap();
             pod.date("data/store/checkpoint", FAR_AHEAD);
             pod.assert_start("");
-            assert_eq!(pod.json("facts")["lastRun"], if is_valid { recorded } else { FAR_AHEAD });
+            assert_eq!(
+                pod.json("facts")["lastRun"],
+                if is_valid { recorded } else { FAR_AHEAD }
+            );
         });
     }
 }

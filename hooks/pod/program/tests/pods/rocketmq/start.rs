@@ -14,7 +14,10 @@ fn a_pod_starts_only_in_its_namespace_and_on_the_node_of_its_data() {
         ("team-rocketmq", "west", "brokers.storage.lostNodes"),
         ("staging", "east", "run helm install in staging"),
     ] {
-        pod.put("etc/resolv.conf", format!("search {namespace}.svc.cluster.local\n"));
+        pod.put(
+            "etc/resolv.conf",
+            format!("search {namespace}.svc.cluster.local\n"),
+        );
         pod.set("NODE", node);
         pod.assert_start(reason);
     }
@@ -35,13 +38,21 @@ fn a_copied_volume_starts_only_where_it_cannot_disturb_the_original() {
         pod.fill(0);
         pod.put("data/midships-namespace", "original\n");
         if has_name_servers {
-            pod.put("config/brokers/name-servers", "shop-name-server.invalid:9876");
+            pod.put(
+                "config/brokers/name-servers",
+                "shop-name-server.invalid:9876",
+            );
         }
         if let Some(is_known) = is_known {
             pod.put("data/elected", "");
-            pod.controller().lead(None, &[(9, "other:1", true)][..usize::from(is_known)]);
+            pod.controller()
+                .lead(None, &[(9, "other:1", true)][..usize::from(is_known)]);
         }
-        pod.assert_start(if starts { "" } else { "copied from namespace original" });
+        pod.assert_start(if starts {
+            ""
+        } else {
+            "copied from namespace original"
+        });
         pod.set("ORIGINAL_IS_GONE", "true");
         pod.assert_start("");
         assert_eq!(pod.read("data/midships-namespace"), "team-rocketmq\n");
@@ -91,7 +102,11 @@ fn a_broker_that_is_named_by_role_uses_controllers_only_on_a_converted_or_empty_
         assert_eq!(role(&settings), expected, "{has_data} {evidence}");
         assert_eq!(pod.has("data/elected"), expected == "elected");
         if expected != "elected" {
-            let kind = if expected == "0" { "ASYNC_MASTER" } else { "SLAVE" };
+            let kind = if expected == "0" {
+                "ASYNC_MASTER"
+            } else {
+                "SLAVE"
+            };
             assert_eq!(settings["brokerRole"], kind);
         }
     }
@@ -107,7 +122,10 @@ fn files_keep_their_size_and_an_empty_broker_follows_its_peer() {
         ([2 << 20, 6000], USUAL, [2 << 20, 6000]),
     ] {
         let mut pod = broker("0");
-        pod.put(DECLARED, format!("mappedFileSizeCommitLog={SMALL}\nmappedFileSizeConsumeQueue=2000\n"));
+        pod.put(
+            DECLARED,
+            format!("mappedFileSizeCommitLog={SMALL}\nmappedFileSizeConsumeQueue=2000\n"),
+        );
         let files = [LOG, "data/store/consumequeue/orders/0/00000000000000000000"];
         for (file, size) in files.into_iter().zip(existing) {
             pod.put(file, "");
@@ -117,7 +135,8 @@ fn files_keep_their_size_and_an_empty_broker_follows_its_peer() {
         replica.set("mapedFileSizeCommitLog", &peer_size.to_string());
         let settings = pod.start_broker().unwrap();
         for spelling in ["mapped", "maped"] {
-            let sizes = ["CommitLog", "ConsumeQueue"].map(|kind| &settings[&format!("{spelling}FileSize{kind}")]);
+            let sizes = ["CommitLog", "ConsumeQueue"]
+                .map(|kind| &settings[&format!("{spelling}FileSize{kind}")]);
             assert_eq!(sizes.map(|it| it.parse::<u64>().unwrap()), expected);
         }
     }
@@ -137,8 +156,15 @@ fn only_an_operator_sets_a_damaged_queue_aside_and_nothing_is_deleted() {
     assert_eq!(pod.exec("salvage").0, 0);
     assert!(pod.await_settings().contains_key("commitLogRecoverMaxNum"));
     let volume = Volume::new(pod.path("data"));
-    assert_eq!(volume.read(&format!("{}/{QUEUE}", volume.names("")[0])), "cut");
-    assert!([LOG, LOCK, whole, "data/store/abort"].iter().all(|it| pod.has(it)));
+    assert_eq!(
+        volume.read(&format!("{}/{QUEUE}", volume.names("")[0])),
+        "cut"
+    );
+    assert!(
+        [LOG, LOCK, whole, "data/store/abort"]
+            .iter()
+            .all(|it| pod.has(it))
+    );
     assert!(!volume.has("store/consumequeue/orders/0") && !volume.has("store/checkpoint"));
 }
 
@@ -151,7 +177,11 @@ fn java_gets_the_flags_of_its_release_and_the_memory_that_fits() {
     for (limit, heap) in [("max", "-Xmx819m"), ("1073741824", "-Xmx409m")] {
         pod.put("sys/fs/cgroup/memory.max", limit);
         let (_, output) = pod.exec("java broker -c file");
-        for part in [heap, "-XX:-UseContainerSupport", ".broker.BrokerStartup -c file\n"] {
+        for part in [
+            heap,
+            "-XX:-UseContainerSupport",
+            ".broker.BrokerStartup -c file\n",
+        ] {
             assert_has(output.split_once("openjdk").unwrap().1, part);
         }
     }

@@ -14,29 +14,34 @@ const ARE_NEWER: &str = "they have newer data";
 #[test]
 fn an_empty_master_starts_only_when_all_its_replicas_are_empty() {
     let kinds = ["empty", "starting empty", "silent", "used"];
-    each(kinds.iter().flat_map(|one| kinds.map(|other| [*one, other])), |kinds| {
-        let mut pod = broker("0");
-        for (replica, kind) in pod.peers::<2>("replicas").iter().zip(kinds) {
-            match kind {
-                "empty" => replica.end_log_at(0),
-                "starting empty" => replica.tell(&json!({"isEmpty": true})),
-                "used" => replica.end_log_at(75),
-                _ => {}
+    each(
+        kinds
+            .iter()
+            .flat_map(|one| kinds.map(|other| [*one, other])),
+        |kinds| {
+            let mut pod = broker("0");
+            for (replica, kind) in pod.peers::<2>("replicas").iter().zip(kinds) {
+                match kind {
+                    "empty" => replica.end_log_at(0),
+                    "starting empty" => replica.tell(&json!({"isEmpty": true})),
+                    "used" => replica.end_log_at(75),
+                    _ => {}
+                }
             }
-        }
-        if kinds.contains(&"used") {
-            pod.assert_start("[awaits-data]");
-            assert_has(&pod.exec(CONSENT).1, "is not waiting");
-            assert!(!pod.has("data/store"));
-            pod.set("BROKER_ID", "1");
-        } else if kinds.contains(&"silent") {
-            pod.assert_start("this volume is empty, and they may have messages");
-            pod.kill();
-            pod.remove("data/last-run");
-            pod.fill(0);
-        }
-        pod.assert_start("");
-    });
+            if kinds.contains(&"used") {
+                pod.assert_start("[awaits-data]");
+                assert_has(&pod.exec(CONSENT).1, "is not waiting");
+                assert!(!pod.has("data/store"));
+                pod.set("BROKER_ID", "1");
+            } else if kinds.contains(&"silent") {
+                pod.assert_start("this volume is empty, and they may have messages");
+                pod.kill();
+                pod.remove("data/last-run");
+                pod.fill(0);
+            }
+            pod.assert_start("");
+        },
+    );
 }
 
 #[test]
@@ -62,7 +67,11 @@ fn a_master_waits_only_for_a_replica_that_may_have_outlived_its_volume() {
             replica.end_log_at(end);
         }
         if let Some((later, is_connected)) = link {
-            let (master, written, stored) = if is_connected { ("m:1", ended + later, 0) } else { ("", 0, ended + later) };
+            let (master, written, stored) = if is_connected {
+                ("m:1", ended + later, 0)
+            } else {
+                ("", 0, ended + later)
+            };
             replica.set("midshipsLastMessage", &stored.to_string());
             let link = json!({"masterAddr": master, "lastWriteTimestamp": written * 1000});
             replica.reply(REPLICATION, json!({
@@ -91,7 +100,11 @@ fn outdated() -> (Pod, Server) {
 fn consent_names_exactly_the_awaited_pods_and_covers_one_start() {
     let (mut pod, _) = outdated();
     assert_has(&pod.log(), CONSENT);
-    for words in ["127-0", "--accept-data-loss", "127-0 other-0 --accept-data-loss"] {
+    for words in [
+        "127-0",
+        "--accept-data-loss",
+        "127-0 other-0 --accept-data-loss",
+    ] {
         let (status, output) = pod.exec(&format!("start-without {words}"));
         assert!(status == 1 && output.contains(CONSENT), "{output}");
     }
@@ -111,7 +124,9 @@ fn consent_for_a_silent_replica_does_not_cover_one_that_turns_out_to_be_newer() 
     let (pod, replica) = outdated();
     let (given_up, mut state) = (pod.path("tmp/midships-given-up"), replica.state());
     state.event = Some(Box::new(|| std::fs::write(given_up, "127-0\n").unwrap()));
-    state.bodies.insert(RUNTIME, json!({"table": {"commitLogMaxOffset": "300"}}));
+    state
+        .bodies
+        .insert(RUNTIME, json!({"table": {"commitLogMaxOffset": "300"}}));
     drop(state);
     until(|| pod.read(UNREADY).contains(ARE_NEWER) || pod.exit_status().is_some());
     assert_eq!(pod.exit_status(), None);
@@ -129,7 +144,8 @@ fn an_empty_broker_is_held_only_if_the_controllers_have_forgotten_a_peer() {
         (None, false, ""),
     ] {
         let mut pod = broker("");
-        pod.controller().lead(None, &[(9, "other:1", true)][..usize::from(is_known)]);
+        pod.controller()
+            .lead(None, &[(9, "other:1", true)][..usize::from(is_known)]);
         let [peer] = pod.peers("masters");
         if let Some((end, id)) = peer_state {
             peer.end_log_at(end);
@@ -145,7 +161,10 @@ fn registered(is_synchronous: bool) -> (Pod, String, Server) {
     pod.fill(60);
     pod.put("data/store/brokerIdentity", "shop#g#1");
     let (address, controller) = (format!("127.0.0.1:{}", pod.port), pod.controller());
-    pod.append(DECLARED, &format!("allAckInSyncStateSet={is_synchronous}\n"));
+    pod.append(
+        DECLARED,
+        &format!("allAckInSyncStateSet={is_synchronous}\n"),
+    );
     (pod, address, controller)
 }
 
@@ -167,9 +186,16 @@ fn a_broker_never_starts_while_the_controllers_may_list_it_as_the_master() {
 
 #[test]
 fn a_broker_waits_while_a_live_one_has_its_id() {
-    for (is_own, is_alive, reason) in [(false, true, "another address"), (false, false, ""), (true, true, "")] {
+    for (is_own, is_alive, reason) in [
+        (false, true, "another address"),
+        (false, false, ""),
+        (true, true, ""),
+    ] {
         let (mut pod, own, controller) = registered(true);
-        controller.lead(None, &[(1, if is_own { &own } else { "other:1" }, is_alive)]);
+        controller.lead(
+            None,
+            &[(1, if is_own { &own } else { "other:1" }, is_alive)],
+        );
         pod.assert_start(reason);
     }
 }
@@ -228,10 +254,16 @@ fn an_in_sync_broker_waits_only_for_the_other_in_sync_brokers() {
         let (mut pod, own, controller) = registered(true);
         let (ended, [second, _]) = (pod.fill(7200), pod.peers("masters"));
         let hosts = [own, second.address()];
-        let [one, two] = if names_hosts { [&*hosts[0], &*hosts[1]] } else { ["balancer:1", "balancer:2"] };
+        let [one, two] = if names_hosts {
+            [&*hosts[0], &*hosts[1]]
+        } else {
+            ["balancer:1", "balancer:2"]
+        };
         controller.lead(None, &[(1, one, false), (2, two, false)]);
         if let Some(later) = later {
-            second.tell(&json!({"id": 2, "lastRun": ended + later, "position": {"epoch": 0, "end": 0}}));
+            second.tell(
+                &json!({"id": 2, "lastRun": ended + later, "position": {"epoch": 0, "end": 0}}),
+            );
         }
         pod.assert_start(reason);
         assert_eq!(pod.json("facts")["lastRun"], ended);

@@ -76,17 +76,30 @@ fn a_seed_is_never_merged_into_another_log_or_epoch() {
 #[test]
 fn metadata_is_loaded_and_queues_are_dropped_only_at_the_restart_that_they_are_meant_for() {
     // The ages of the orders, of the last start, and of the last election.
-    for ages in [[700, 900, 900], [60, 30, 900], [60, 900, 30], [60, 900, 900]] {
+    for ages in [
+        [700, 900, 900],
+        [60, 30, 900],
+        [60, 900, 30],
+        [60, 900, 900],
+    ] {
         let make = || {
             let epoch: &[_] = &[(EPOCHS, "3-0\n"), ("seed/.epoch", "3\n")];
             let disk = Disk::with(&[REPLICA, METADATA, PRUNE, epoch].concat());
-            for (file, age) in [("prune", 0), ("seed/.state/.copied", 0), (LOCK, 1), (EPOCHS, 2)] {
+            for (file, age) in [
+                ("prune", 0),
+                ("seed/.state/.copied", 0),
+                (LOCK, 1),
+                (EPOCHS, 2),
+            ] {
                 disk.age(file, ages[age]);
             }
             disk
         };
         let disk = interrupt(make, |volume| apply(volume, false));
-        let found = [disk.read(TOPICS) == "seed", !disk.has("store/consumequeue/deleted")];
+        let found = [
+            disk.read(TOPICS) == "seed",
+            !disk.has("store/consumequeue/deleted"),
+        ];
         assert_eq!(found, [ages == [60, 900, 900]; 2], "{ages:?}");
         assert_eq!(disk.read(QUEUE), "own");
     }
@@ -141,7 +154,9 @@ fn a_hold_ends_when_a_broker_has_run_since() {
                 disk.age(older, 900);
                 disk
             };
-            let disk = interrupt(make, |volume| take_hold(volume).map(|it| assert_eq!(it, is_held)));
+            let disk = interrupt(make, |volume| {
+                take_hold(volume).map(|it| assert_eq!(it, is_held))
+            });
             assert_eq!(disk.has("held"), is_held);
         }
     }
@@ -161,6 +176,9 @@ fn crash_recovery_keeps_the_key_index_and_spares_only_the_first_start_of_4_9_on_
         guard_recovery(&disk, Some(version)).unwrap();
         assert_eq!(disk.has(ABORT), recovers, "{version:?} {mark} {lock}");
         let expected = times.replace("index", if recovers { "\x7fndex" } else { "index" });
-        assert_eq!((disk.read(CHECKPOINT), disk.modified(CHECKPOINT)), (expected, written));
+        assert_eq!(
+            (disk.read(CHECKPOINT), disk.modified(CHECKPOINT)),
+            (expected, written)
+        );
     }
 }

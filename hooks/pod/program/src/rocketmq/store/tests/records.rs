@@ -5,7 +5,9 @@ use midships_pod_store::markers::{ABORT, CHECKPOINT, LOCK, VERSION, now};
 use super::disk::Disk;
 use super::{LOG, TOPICS};
 use crate::outcome::Incompatible;
-use crate::rocketmq::store::records::{continuity, pause_retention, record_stop, require_compatible};
+use crate::rocketmq::store::records::{
+    continuity, pause_retention, record_stop, require_compatible,
+};
 
 #[test]
 fn a_broker_starts_only_on_data_that_its_version_supports() {
@@ -19,8 +21,13 @@ fn a_broker_starts_only_on_data_that_its_version_supports() {
         ((VERSION, "4.9.7\n"), [5, 4, 0], true),
     ] {
         let refusal = require_compatible(&Disk::with(&[file]), Some(version)).err();
-        let is_explained = refusal.map(|it| it.is::<Incompatible>() && it.to_string().contains("brokers.image.tag"));
-        assert_eq!(is_explained, (!starts).then_some(true), "{file:?} {version:?}");
+        let is_explained = refusal
+            .map(|it| it.is::<Incompatible>() && it.to_string().contains("brokers.image.tag"));
+        assert_eq!(
+            is_explained,
+            (!starts).then_some(true),
+            "{file:?} {version:?}"
+        );
     }
 }
 
@@ -42,7 +49,12 @@ fn a_long_stop_does_not_count_toward_retention() {
 
 #[test]
 fn a_master_stays_intact_only_across_a_clean_stop() {
-    for (is_recorded, later, is_intact) in [(true, "other", true), (false, "other", false), (true, ABORT, false), (true, LOCK, false)] {
+    for (is_recorded, later, is_intact) in [
+        (true, "other", true),
+        (false, "other", false),
+        (true, ABORT, false),
+        (true, LOCK, false),
+    ] {
         let disk = Disk::with(&[(LOCK, "lock"), ("intact-since", "7 first\n")]);
         disk.age(LOCK, 900);
         if is_recorded {

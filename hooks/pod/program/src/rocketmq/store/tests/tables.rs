@@ -16,7 +16,10 @@ const PREVIOUS: &str = "store/config/topics.json.bak";
 fn table(names: &str) -> String {
     let entry = |name| format!("\n\t\t\"{name}\":{{\n\t\t\t\"topicName\":\"{name}\"\n\t\t}}");
     let entries: Vec<_> = names.chars().map(entry).collect();
-    format!("{{\n\t\"topicConfigTable\":{{{}\n\t}}\n}}", entries.join(","))
+    format!(
+        "{{\n\t\"topicConfigTable\":{{{}\n\t}}\n}}",
+        entries.join(",")
+    )
 }
 
 fn topics(volume: &Volume) -> String {
@@ -48,13 +51,25 @@ fn rewritten(previous: &str, text: Option<&str>) -> Disk {
 fn a_start_completes_a_table_from_any_moment_of_a_fetch() {
     for [previous, next] in [["abc", "bc"], ["bc", "c"], ["c", ""], ["", "cd"]] {
         let whole = table(next);
-        for text in [None, Some(""), Some(&whole[..whole.len() - 1]), Some(&whole)] {
-            let (disk, is_written) = (interrupt(|| rewritten(previous, text), start), text == Some(&whole));
+        for text in [
+            None,
+            Some(""),
+            Some(&whole[..whole.len() - 1]),
+            Some(&whole),
+        ] {
+            let (disk, is_written) = (
+                interrupt(|| rewritten(previous, text), start),
+                text == Some(&whole),
+            );
             if previous == "abc" && !is_written {
                 // The broker falls back to the previous version, which is complete.
                 disk.rename(PREVIOUS, TOPICS).unwrap();
             }
-            let expected = if next == "cd" && is_written { "abcd" } else { "abc" };
+            let expected = if next == "cd" && is_written {
+                "abcd"
+            } else {
+                "abc"
+            };
             assert_eq!(topics(&disk), expected, "{previous} {text:?}");
             assert!(!has_partial(&disk));
         }
@@ -63,7 +78,12 @@ fn a_start_completes_a_table_from_any_moment_of_a_fetch() {
 
 #[test]
 fn a_table_is_copied_only_after_a_fetch_or_from_a_settled_master() {
-    for (previous, age, is_master, is_copied) in [("", 0, false, true), ("ab", 60, true, true), ("ab", 60, false, false), ("ab", 0, true, false)] {
+    for (previous, age, is_master, is_copied) in [
+        ("", 0, false, true),
+        ("ab", 60, true, true),
+        ("ab", 60, false, false),
+        ("ab", 0, true, false),
+    ] {
         let disk = rewritten(previous, Some(&table("a")));
         disk.age(TOPICS, age);
         assert_eq!(all(&disk)[0].keep(is_master).unwrap(), is_copied);
@@ -98,9 +118,19 @@ fn a_full_volume_starts_with_the_copy() {
 #[test]
 fn a_table_without_a_copy_is_marked_if_a_fetch_was_interrupted() {
     // The age of the table, and whether the broker was stopped as a master, if it was not killed two hours ago.
-    for (age, stop, is_partial) in [(60, Some(false), true), (60, Some(true), false), (7201, None, true), (9000, None, false)] {
+    for (age, stop, is_partial) in [
+        (60, Some(false), true),
+        (60, Some(true), false),
+        (7201, None, true),
+        (9000, None, false),
+    ] {
         let make = || {
-            let disk = Disk::with(&[(VERSION, "5.4.0\n"), (PREVIOUS, &table("ab")), (TOPICS, &table("b")), (CHECKPOINT, "")]);
+            let disk = Disk::with(&[
+                (VERSION, "5.4.0\n"),
+                (PREVIOUS, &table("ab")),
+                (TOPICS, &table("b")),
+                (CHECKPOINT, ""),
+            ]);
             for (file, age) in [(CHECKPOINT, 7200), (PREVIOUS, age), (TOPICS, age)] {
                 disk.age(file, age);
             }
@@ -113,6 +143,10 @@ fn a_table_without_a_copy_is_marked_if_a_fetch_was_interrupted() {
             disk
         };
         let disk = interrupt(make, start);
-        assert_eq!((&*topics(&disk), has_partial(&disk)), ("b", is_partial), "{age} {stop:?}");
+        assert_eq!(
+            (&*topics(&disk), has_partial(&disk)),
+            ("b", is_partial),
+            "{age} {stop:?}"
+        );
     }
 }
