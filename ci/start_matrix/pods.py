@@ -103,7 +103,10 @@ class Container:
         site, root = self.pod.site, self.root
         mounts = [(self.pod.volume(mount["name"]), mount["mountPath"]) for mount in self.spec["volumeMounts"]]
         mounts += [(pod_program(), POD_PROGRAM)] if self.places_program else []
-        lines = [f"mount --bind {source} {root}{target}" for source, target in [*mounts, (site.hosts, "/etc/hosts")]]
+        # Releases share the image, and the pod program takes another one's empty mount point for a Secret.
+        lines = [f"mkdir -p {root}/config", f"mount -t tmpfs config {root}/config"]
+        lines += [f"mkdir -p {root}{target}" for _, target in mounts if target.startswith("/config/")]
+        lines += [f"mount --bind {source} {root}{target}" for source, target in [*mounts, (site.hosts, "/etc/hosts")]]
         lines += [f"mount -t proc proc {root}/proc", f"mount -t tmpfs dev {root}/dev"]
         lines += [f"cp -a /dev/null /dev/zero /dev/random /dev/urandom /dev/fd /dev/stdout /dev/stderr {root}/dev"]
         command = [*self.spec.get("command", ["/midships-hook"]), *self.spec.get("args", [])]

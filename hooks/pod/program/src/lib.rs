@@ -74,7 +74,7 @@ async fn dispatch(arguments: &[std::ffi::OsString]) -> Result<u8> {
         ["java", role, ref rest @ ..] => rocketmq::java::become_server(role.parse()?, rest)?,
         ["store", ref command @ ..] => rocketmq::store::operate(command)?,
         ["request", address, code, ref body @ ..] => {
-            rocketmq::calls::print(address, code.parse()?, &body.join(" ")).await?
+            rocketmq::calls::print(address, code.parse()?, &body.join(" ")).await?;
         }
         ["accept-single-copy"] => rocketmq::broker::write_stop::accept_single_copy().await?,
         ["cli", ..] if is_rocketmq => rocketmq::java::become_tool(&arguments[1..])?,

@@ -60,13 +60,13 @@ impl Watch {
     }
 
     fn see(&mut self, now: u64, progress: Progress, is_stopped: bool) -> bool {
-        let had_replica = self.has_replica.unwrap_or(!is_stopped);
+        let was_followed = self.has_replica.unwrap_or(!is_stopped);
         let (goal, since) = *self.goal.get_or_insert((progress.end, now));
         let has_reached = progress
             .confirmed
             .is_some_and(|confirmed| confirmed >= goal);
         let has_replica =
-            has_reached || (had_replica && progress.confirmed.is_some() && now < since + LAG);
+            has_reached || (was_followed && progress.confirmed.is_some() && now < since + LAG);
         if has_reached || !has_replica {
             self.goal = Some((progress.end, now));
         }

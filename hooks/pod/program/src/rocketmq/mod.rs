@@ -29,13 +29,13 @@ pub(crate) async fn prepare(part: Part) -> Result<Vec<String>> {
             environment::refuse_other_node("nameServers")?;
             volume::check();
             // The last line of a key counts.
-            let (own, port, data) = (
+            let (own, number, data) = (
                 variable("CONFIGURATION"),
                 status::rocketmq_port(),
                 files::spelled(""),
             );
             configure(&format!(
-                "orderMessageEnable=true\n{own}\nlistenPort={port}\nkvConfigPath={data}kvConfig.json\nconfigStorePath={data}namesrv.properties\n"
+                "orderMessageEnable=true\n{own}\nlistenPort={number}\nkvConfigPath={data}kvConfig.json\nconfigStorePath={data}namesrv.properties\n"
             ))?
         }
         Part::Controller => {
