@@ -154,10 +154,7 @@ fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
             "authorization": "org.apache.rocketmq.auth.authorization",
             "accessKey": access_control::ACCESS_KEY,
             "secretKey": access_control::SECRET_KEY,
-            "accessKeyMarks": access_control::ACCESS_KEY_MARKS,
-            "secretKeyMarks": access_control::SECRET_KEY_MARKS,
-            "longestCredential": access_control::LONGEST_CREDENTIAL,
-            "accounts": accounts(),
+            "readsAccounts": access_control::READS_ACCOUNTS,
             "tls": secret_of_tls(),
             "onlineConfiguration": settings::online_keys(),
             "mostNameServers": rocketmq::MOST_NAME_SERVERS,
@@ -190,7 +187,6 @@ fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
                 "nameServers": rocketmq::NAME_SERVER_MEMORY_BESIDE_HEAP,
                 "proxy": rocketmq::PROXY_MEMORY_BESIDE_HEAP,
             },
-            "mostProxies": rocketmq::MOST_PROXIES,
             "mostGroups": rocketmq::MOST_GROUPS,
             "mostReplicas": rocketmq::MOST_REPLICAS,
             "drainMargin": rocketmq::DRAIN_MARGIN_SECONDS,
@@ -233,16 +229,6 @@ fn pods(values: &Values) -> [(u32, &Resources); 6] {
         (values.console.enabled.into(), &values.console.resources),
         (1, &values.hook.resources),
     ]
-}
-
-/// Returns the location of the ACL accounts file, and the requirements of brokers that read it.
-fn accounts() -> Value {
-    json!({
-        "key": access_control::ACCOUNTS_KEY,
-        "home": access_control::ACCOUNTS_HOME,
-        "readBy": access_control::READS_ACCOUNTS,
-        "shortest": access_control::SHORTEST_OF_ACCOUNTS,
-    })
 }
 
 #[cfg(test)]

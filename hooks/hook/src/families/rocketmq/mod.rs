@@ -76,7 +76,7 @@ pub(crate) enum RocketmqCommand {
     #[command(hide = true)]
     Check(JobInput),
     /// Query the brokers, topics, consumer groups and messages of any RocketMQ cluster, resend dead letters, and reset offsets.
-    Rocketmq(arguments::RocketmqArguments),
+    Rocketmq(Box<arguments::RocketmqArguments>),
     /// Write the load balancer address of a Service to a file (used before brokers start).
     #[command(hide = true)]
     ServiceAddress(service_address::ServiceAddressArguments),

@@ -458,7 +458,7 @@ impl World {
                 self.now += self.random.u64(..2 * SHORT_ABSENCE);
             }
             7 | 8 if self.brokers[me].runs() => {
-                self.brokers[me].snapshot = Some(self.brokers[me].volume.clone())
+                self.brokers[me].snapshot = Some(self.brokers[me].volume.clone());
             }
             9 | 10 => self.change_volume(me),
             // A Job creates a user on every broker.

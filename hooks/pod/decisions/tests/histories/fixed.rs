@@ -35,6 +35,7 @@ enum Link {
     Frozen,
 }
 
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 struct World {
     random: Rng,
     now: u64,
@@ -174,7 +175,7 @@ impl World {
         note(format_args!("{}: accident {kind} for {replica}", self.now));
         match (kind, &mut self.settings, self.replicas.get_mut(replica)) {
             (0..=2, _, Some((_, link))) => {
-                *link = [Link::Up, Link::Down, Link::Frozen][usize::from(kind)]
+                *link = [Link::Up, Link::Down, Link::Frozen][usize::from(kind)];
             }
             (3, _, Some((volume, link))) => (*volume, *link) = (Volume::default(), Link::Up),
             (4, ..) => (self.settings, self.is_created) = (None, false),
@@ -186,13 +187,13 @@ impl World {
                 self.unconfirmed_since = None;
             }
             (9, Some(settings), _) if !settings.is_paused => {
-                (settings.permission, self.has_person_closed) = (Lock::Other, true)
+                (settings.permission, self.has_person_closed) = (Lock::Other, true);
             }
             (10, Some(settings), Some(_)) if settings.permission == Lock::Open => {
-                (settings.permission, settings.is_paused) = (Lock::Other, true)
+                (settings.permission, settings.is_paused) = (Lock::Other, true);
             }
             (11, Some(settings), _) if settings.refusal == Lock::Alone => {
-                self.accepts_single_copy = true
+                self.accepts_single_copy = true;
             }
             (12, Some(_), _) => (self.watch, self.unconfirmed_since) = (Watch::default(), None),
             // A power loss takes the last message from the master.

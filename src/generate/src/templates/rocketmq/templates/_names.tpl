@@ -149,7 +149,7 @@
 {{- if $acl.enforced }}
 {{- $_ := set $acl "secretName" ($acl.secretName | default $administrator) }}
 {{- end }}
-{{- $storesUsers := and $acl.secretName .Values.brokers.enabled (not (hasPrefix "<< accounts.readBy >>" (toString .Values.brokers.image.tag))) }}
+{{- $storesUsers := and $acl.secretName .Values.brokers.enabled (not (hasPrefix "<< readsAccounts >>" (toString .Values.brokers.image.tag))) }}
 {{- $hasUser := and $storesUsers $connection.enabled $connection.generateUser (eq ($connection.accountSecretName | default $application) $application) }}
 {{- if $hasUser }}
 {{- $_ := set $connection "accountSecretName" $application }}
