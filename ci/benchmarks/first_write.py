@@ -56,14 +56,15 @@ def write_rabbitmq(host: str, password: str) -> bool:
     return json.loads(request("POST", "exchanges/%2F/amq.default/publish", message)).get("routed") is True
 
 
-def write_rocketmq(host: str, _: str) -> bool:
-    """Sends to a master that a name server routes to."""
+def write_rocketmq(host: str, login: str) -> bool:
+    """Sends to a master that a name server routes to, with a signature if there are two keys."""
+    keys = login.split() if " " in login else []
     route = json.loads(rocketmq_remoting.call(f"{host}:9876", ROUTE, {"topic": TOPIC, "acceptStandardJsonOnly": "true"}, b"", [])["body"])
     writable = {queues["brokerName"] for queues in route["queueDatas"] if queues["perm"] & 2}
     masters = [group["brokerAddrs"].get("0") for group in route["brokerDatas"] if group["brokerName"] in writable]
     fields = {"topic": TOPIC, "producerGroup": "first", "defaultTopic": "TBW102", "defaultTopicQueueNums": "1", "properties": ""}
     fields |= {"queueId": "0", "sysFlag": "0", "flag": "0", "bornTimestamp": "1"}
-    return any(rocketmq_remoting.call(master, SEND, fields, b"write", [])["code"] == 0 for master in masters if master)
+    return any(rocketmq_remoting.call(master, SEND, fields, b"write", keys)["code"] == 0 for master in masters if master)
 
 
 def is_accepted(chart: str, password: str, hosts: list[str]) -> bool:
