@@ -4,6 +4,8 @@
 //! parts. The permission routes producers to other groups, and the refusal rejects those whose routes are stale. Each has a value that only
 //! this stop uses, so a stop that a person or a Job has set stays.
 
+use std::collections::VecDeque;
+
 /// For how many milliseconds a replica may be behind. Sends time out soon after.
 const LAG: u64 = 2_500;
 /// After how many milliseconds a pause ends, although the replica has not restarted.
@@ -43,11 +45,11 @@ pub struct Progress {
 }
 
 /// What the pod remembers between two looks. It can begin anew at any time.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Watch {
     has_replica: Option<bool>,
-    /// An earlier end of the log, and when it was seen.
-    goal: Option<(u64, u64)>,
+    /// The ends of the log that no replica has reached, and when each was seen.
+    unconfirmed: VecDeque<(u64, u64)>,
     /// When the pause was first seen, and whether the replica has left since.
     pause: Option<(u64, bool)>,
 }
@@ -61,14 +63,18 @@ impl Watch {
 
     fn see(&mut self, now: u64, progress: Progress, is_stopped: bool) -> bool {
         let was_followed = self.has_replica.unwrap_or(!is_stopped);
-        let (goal, since) = *self.goal.get_or_insert((progress.end, now));
-        let has_reached = progress
-            .confirmed
-            .is_some_and(|confirmed| confirmed >= goal);
-        let has_replica =
-            has_reached || (was_followed && progress.confirmed.is_some() && now < since + LAG);
-        if has_reached || !has_replica {
-            self.goal = Some((progress.end, now));
+        self.unconfirmed.push_back((progress.end, now));
+        let looks = self.unconfirmed.len();
+        self.unconfirmed
+            .retain(|(end, _)| progress.confirmed < Some(*end));
+        let has_replica = if was_followed {
+            let oldest = self.unconfirmed.front();
+            progress.confirmed.is_some() && oldest.is_none_or(|(_, since)| now < since + LAG)
+        } else {
+            self.unconfirmed.len() < looks
+        };
+        if !has_replica {
+            self.unconfirmed = [(progress.end, now)].into();
         }
         *self.has_replica.insert(has_replica)
     }

@@ -49,8 +49,8 @@ struct World {
     replicas: Vec<(Volume, Link)>,
     has_person_closed: bool,
     accepts_single_copy: bool,
-    /// Since when sends have been held.
-    unconfirmed_since: Option<u64>,
+    /// The sends that no replica has: where each ends in the log, and when it came.
+    held: Vec<(u64, u64)>,
 }
 
 type Outcome = Result<(), String>;
@@ -112,8 +112,8 @@ impl World {
             self.watch,
             self.has_person_closed,
             self.accepts_single_copy,
-            self.unconfirmed_since,
-        ) = (Watch::default(), false, false, None);
+            self.held,
+        ) = (Watch::default(), false, false, Vec::new());
         Ok(())
     }
 
@@ -130,8 +130,8 @@ impl World {
         let is_sent = found.refusal == Lock::Open && self.random.u8(..4) > 0;
         if is_sent {
             (master.end, master.last_message) = (master.end + 1, self.now);
+            self.held.push((master.end, self.now));
         }
-        let mut has_copy = false;
         for (replica, _) in self
             .replicas
             .iter_mut()
@@ -142,11 +142,11 @@ impl World {
                 end: master.end.min(replica.end + 20),
                 ..*master
             };
-            has_copy |= replica.end == master.end;
+            self.held.retain(|(end, _)| *end > replica.end);
         }
-        if has_copy || !found.waits || found.refusal != Lock::Open {
-            self.unconfirmed_since = None;
-        } else if is_sent && self.now - *self.unconfirmed_since.get_or_insert(self.now) >= 5 {
+        if !found.waits || found.refusal != Lock::Open {
+            self.held.clear();
+        } else if self.held.iter().any(|(_, since)| self.now - since >= 5) {
             return Err("sends have been held for five seconds".to_owned());
         }
         let connected = self.replicas.iter().filter(|(_, link)| *link != Link::Down);
@@ -184,7 +184,7 @@ impl World {
             (7, None, _) => self.master = self.snapshot,
             (8, ..) => {
                 self.now += self.random.u64(..2 * SHORT_ABSENCE);
-                self.unconfirmed_since = None;
+                self.held.clear();
             }
             (9, Some(settings), _) if !settings.is_paused => {
                 (settings.permission, self.has_person_closed) = (Lock::Other, true);
@@ -195,7 +195,7 @@ impl World {
             (11, Some(settings), _) if settings.refusal == Lock::Alone => {
                 self.accepts_single_copy = true;
             }
-            (12, Some(_), _) => (self.watch, self.unconfirmed_since) = (Watch::default(), None),
+            (12, Some(_), _) => (self.watch, self.held) = (Watch::default(), Vec::new()),
             // A power loss takes the last message from the master.
             (13, Some(_), _) => {
                 self.master = self.master.map(|it| Volume {
@@ -224,7 +224,7 @@ pub(crate) fn history(seed: u64) -> Outcome {
         watch: Watch::default(),
         has_person_closed: false,
         accepts_single_copy: false,
-        unconfirmed_since: None,
+        held: Vec::new(),
     };
     (0..world.random.u8(1..30)).try_for_each(|_| world.accident())?;
     world.is_created = true;

@@ -229,7 +229,10 @@ impl WriteStop {
                 confirmed: None,
             }
         };
-        let (now, mut trial) = (self.began.elapsed().as_millis().try_into()?, self.watch);
+        let (now, mut trial) = (
+            self.began.elapsed().as_millis().try_into()?,
+            self.watch.clone(),
+        );
         if trial.decide(now, found, progress, accepts) != found {
             // Somebody may have set a stop of their own meanwhile.
             self.seen = None;
