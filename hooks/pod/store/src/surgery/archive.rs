@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tar::{Archive, Builder, Header};
 
-use super::Pod;
+use super::input::Pod;
 use crate::Volume;
 use crate::commit_log::first_offset;
 use crate::markers::{TABLE_COPIES, TABLES, count_entries, now, rewrites_tables};

@@ -3,30 +3,17 @@
 //! A pod keeps its program until it is recreated, so the Jobs of later charts send these commands too. They must not change.
 
 mod archive;
+mod input;
 mod queues;
 mod report;
 mod stages;
 
 use std::io::{self, Read, Write};
-use std::str::FromStr;
 
+pub use self::input::Pod;
+use self::input::number;
 use crate::Volume;
 use crate::markers::{CHECKPOINT, EPOCHS, FAR, FIRST_EPOCH};
-
-/// What the commands must know about the pod.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Pod<'a> {
-    /// The broker ID that the pod's name stands for, if it is named by its role.
-    pub named_id: Option<i64>,
-    /// What the pod's start can do: `scripts`, `aligns` and `converts`.
-    pub abilities: &'a [&'a str],
-}
-
-impl Pod<'_> {
-    fn has_fixed_role(self, volume: &Volume) -> bool {
-        self.named_id.is_some() && !volume.has("elected")
-    }
-}
 
 /// What the pod must do after a command.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -35,11 +22,6 @@ pub enum Next {
     Continue,
     /// The next start acts on what the command has left on the volume.
     Restart,
-}
-
-fn number<T: FromStr>(word: &str) -> io::Result<T> {
-    word.parse()
-        .map_err(|_| io::Error::other(format!("{word:?} is not a number")))
 }
 
 /// Runs a command.

@@ -4,7 +4,7 @@ use std::fs::OpenOptions;
 use std::io;
 use std::os::unix::fs::FileExt;
 
-use super::number;
+use super::input::number;
 use crate::Volume;
 use crate::commit_log::first_offset;
 

@@ -3,7 +3,7 @@
 use std::io;
 use std::os::unix::fs::MetadataExt;
 
-use super::Pod;
+use super::input::Pod;
 use crate::markers::VERSION;
 use crate::{Volume, space};
 
