@@ -6,7 +6,7 @@ use super::{checkout, helms, made, render};
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
-fn pod_templates_do_not_change_with_sizes_lists_or_the_hook_image() {
+fn pod_templates_do_not_change_with_sizes_or_lists() {
     let root = checkout();
     let program = &helms()[0];
     let pod_of_first_broker = |values: &str| {
@@ -25,7 +25,6 @@ fn pod_templates_do_not_change_with_sizes_lists_or_the_hook_image() {
     for values in [
         "nameServers: {count: 5}",
         "brokers: {groups: 4, replicasPerGroup: 3}",
-        "hook: {image: {tag: other}}",
         "brokers: {configuration: {fileReservedTime: 10}}",
         "brokers: {allowRestart: true}",
         "commonLabels: {team: orders}",
@@ -33,6 +32,10 @@ fn pod_templates_do_not_change_with_sizes_lists_or_the_hook_image() {
     ] {
         assert_eq!(pod_of_first_broker(values), base, "{values}");
     }
+    // The post-upgrade Job spares a pod that differs only in this image.
+    let image = format!("midships/hook:{}", env!("CARGO_PKG_VERSION"));
+    let other = pod_of_first_broker("hook: {image: {tag: other}}");
+    assert_eq!(other.replace("midships/hook:other", &image), base);
     for values in [
         "brokers: {image: {tag: 5.5.0}}",
         "brokers: {configuration: {autoCreateTopicEnable: true}}",

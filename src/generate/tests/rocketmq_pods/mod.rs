@@ -47,10 +47,10 @@ fn only_the_address_container_has_an_api_token() {
         init[0]["args"][1],
         "orders-rocketmq-broker-1-replica-1-outside"
     );
-    assert_eq!(init[1]["name"], "mine");
-    let has_token = [&init[0], &init[1], &spec["containers"]]
+    assert_eq!([&init[1]["name"], &init[2]["name"]], ["program", "mine"]);
+    let has_token = [&init[0], &init[1], &init[2], &spec["containers"]]
         .map(|container| container.to_string().contains("api-token"));
-    assert_eq!(has_token, [true, false, false]);
+    assert_eq!(has_token, [true, false, false, false]);
     assert_eq!(spec["automountServiceAccountToken"], false);
 }
 
