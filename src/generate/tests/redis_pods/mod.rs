@@ -171,7 +171,7 @@ fn only_the_releases_servers_and_sentinels_reach_the_status_port() {
 fn old_scripts_stay_unchanged_exactly_while_the_release_mounts_them() {
     let root = checkout();
     let data = json!({"namespace": "007", "start.sh": "  . /a && b <c \n\n---\n\techo '{{ <no value> }}' \"\\n\" é\n\n"});
-    for chart in CHARTS {
+    for chart in CHARTS.into_iter().chain(["rocketmq"]) {
         // Serve `lookup` from the values, by kind.
         let file = root
             .path()
@@ -231,7 +231,7 @@ fn old_scripts_stay_unchanged_exactly_while_the_release_mounts_them() {
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn without_lookup_one_job_may_keep_the_old_scripts_and_the_other_delete_them() {
-    for chart in CHARTS {
+    for chart in CHARTS.into_iter().chain(["rocketmq"]) {
         let (objects, name) = (render(chart, &json!({})), format!("orders-{chart}-scripts"));
         assert!(objects.iter().all(|it| it["metadata"]["name"] != name));
         for (phase, verb) in [("before", "patch"), ("after", "delete")] {

@@ -322,8 +322,9 @@ impl World {
         if self.now >= broker.fetched + FETCH {
             (broker.volume.tables, broker.fetched) = (source.tables.clone(), self.now);
         }
-        // The agent looks only now and then.
-        if broker.volume.is_incomplete && self.random.bool() {
+        // The agent looks only now and then, but it succeeds at least every 30 seconds.
+        let succeeds = self.now % 30 < TICK;
+        if broker.volume.is_incomplete && (self.random.bool() || succeeds) {
             let all = |volume: (&Entries, &Entries)| {
                 volume
                     .0
@@ -333,7 +334,7 @@ impl World {
                     .collect::<Entries>()
             };
             // A copy of the users can fail.
-            if self.random.bool() {
+            if self.random.bool() || succeeds {
                 broker.volume.users.extend(source.users.clone());
             }
             let own = all((&broker.volume.tables, &broker.volume.users));
