@@ -176,9 +176,7 @@ fn broker_group(seen: &ReleaseSnapshot, clusters: &Clusters, group: &str, found:
     let lacks_replica = (brokers.len() == 1 || master.replicas_in_sync == Some(0))
         && values.brokers().replication().is(SyncMode::Synchronous)
         && values.brokers().replicas_per_group() != Some(0)
-        && !values.controllers().enabled()
-        // An operator has accepted a single copy.
-        && master.role.as_deref() != Some("ASYNC_MASTER");
+        && !values.controllers().enabled();
     let is_read_only = master
         .permission
         .as_ref()
@@ -202,11 +200,18 @@ fn broker_group(seen: &ReleaseSnapshot, clusters: &Clusters, group: &str, found:
         );
     }
     if lacks_replica {
-        let evidence =
-            format!("synchronous master {pod} has no replica in sync, so no send is confirmed");
+        // An operator has accepted a single copy.
+        let (kind, effect) = if master.role.as_deref() == Some("ASYNC_MASTER") {
+            (
+                FindingKind::ReplicationLag,
+                "and acknowledges single copies until it restarts",
+            )
+        } else {
+            (FindingKind::WritesRejected, "so no send is confirmed")
+        };
         found.add(
-            FindingKind::WritesRejected,
-            evidence,
+            kind,
+            format!("synchronous master {pod} has no replica in sync, {effect}"),
             seen.list_pods("Restore a replica."),
         );
     }

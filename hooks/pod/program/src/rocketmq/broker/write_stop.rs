@@ -258,8 +258,11 @@ pub(crate) async fn accept_single_copy() -> Result {
         "nothing was changed: run this in the pod of a running master without controllers",
     )?;
     let look = async || calls::settings(&calls::own()).await;
-    let found = locks(&look().await?, state.version);
-    if ![found.permission, found.refusal].contains(&Lock::Alone) {
+    let found = look().await.map_err(|error| {
+        format!("nothing was changed. If the broker is still starting, try again: {error}")
+    })?;
+    let found = locks(&found, state.version);
+    if ![found.permission, found.refusal].contains(&Lock::Alone) && !files::exists(SINGLE_COPY) {
         return Err("this master is not waiting for a replica, so nothing was changed".into());
     }
     files::mark(SINGLE_COPY)?;
