@@ -58,7 +58,7 @@ def launch(chart: str, labels: dict[str, str], name: str) -> tuple[str, int]:
         case "rocketmq", "name-server":
             return f"{JAVA}namesrv.NamesrvStartup", 9876
         case "rocketmq", _:
-            number, role = (0, "ASYNC_MASTER") if name.endswith("master") else (1, "SLAVE")
+            number, role = (0, "ASYNC_MASTER") if name.endswith("master") else (int(name.rpartition("-")[2]), "SLAVE")
             settings = BROKER.format(group=labels["midships/group"], number=number, role=role)
             return f"{settings}{JAVA}broker.BrokerStartup -c broker.conf", 10911
         case _, "sentinel":

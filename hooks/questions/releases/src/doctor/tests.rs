@@ -441,6 +441,17 @@ fn rocketmq_brokers_are_judged_by_disk_permission_and_lag() {
             ],
             &["writes-rejected"],
         ),
+        (
+            vec![
+                BrokerState {
+                    role: Some("ASYNC_MASTER".to_owned()),
+                    replicas_in_sync: Some(0),
+                    ..master.clone()
+                },
+                replica(None),
+            ],
+            &["replication-lag"],
+        ),
         (vec![replica(None)], &["server-unresponsive", "no-master"]),
     ] {
         let name_servers = vec![NameServer {
