@@ -376,8 +376,7 @@ fn copies_on_one_node_and_a_declined_standby_are_reported() {
 
 #[test]
 fn rocketmq_brokers_are_judged_by_disk_permission_and_lag() {
-    let values =
-        json!({"brokers": {"groups": 1, "replicasPerGroup": 1, "image": {"tag": "5.4.0"}}});
+    let values = json!({"brokers": {"groups": 1, "replicasPerGroup": 1, "replication": "Synchronous", "image": {"tag": "5.4.0"}}});
     let seen = healthy(
         "rocketmq",
         values,
