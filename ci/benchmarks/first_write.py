@@ -58,7 +58,7 @@ def write_rabbitmq(host: str, password: str) -> bool:
 
 def write_rocketmq(host: str, login: str) -> bool:
     """Sends to a master that a name server routes to, with a signature if there are two keys."""
-    keys = login.split() if " " in login else []
+    keys = login.split(":", 1) if ":" in login else []
     route = json.loads(rocketmq_remoting.call(f"{host}:9876", ROUTE, {"topic": TOPIC, "acceptStandardJsonOnly": "true"}, b"", [])["body"])
     writable = {queues["brokerName"] for queues in route["queueDatas"] if queues["perm"] & 2}
     masters = [group["brokerAddrs"].get("0") for group in route["brokerDatas"] if group["brokerName"] in writable]

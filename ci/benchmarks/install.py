@@ -96,12 +96,12 @@ def generated_password(release: Default) -> str:
     return base64.b64decode(secret["data"]["password"]).decode() if secret else ""
 
 
-def login(release: Default) -> str:
-    """What the first write needs: the password or, for RocketMQ with access control, the two keys with a space between them."""
-    secret = release.bed.api.get("secrets", release.namespace, f"{release.full_name}-keys")
+def login(release: Default, keys: str) -> str:
+    """The password or, for RocketMQ with access control, `ACCESS_KEY:SECRET_KEY` from the Secret whose name ends with `keys`."""
+    secret = release.bed.api.get("secrets", release.namespace, f"{release.full_name}-{keys}")
     if not secret:
         return generated_password(release)
-    return " ".join(base64.b64decode(secret["data"][key]).decode() for key in ("accessKey", "secretKey"))
+    return ":".join(base64.b64decode(secret["data"][key]).decode() for key in ("accessKey", "secretKey"))
 
 
 def pull_images(release: Default, chart: list[str]) -> None:
@@ -117,7 +117,7 @@ def pull_images(release: Default, chart: list[str]) -> None:
 def install(release: Default, source: list[str], has_upgrades: bool) -> tuple[Timeline, list[dict[str, Any]]]:
     """Installs one version of a chart, and returns its timeline and its StatefulSets."""
     pull_images(release, source)
-    with observed(release, partial(login, release)) as timeline:
+    with observed(release, partial(login, release, "keys")) as timeline:
         release.succeed("install", chart=source)
     sets = release.bed.api.list("statefulsets", release.namespace)
     for title, flags in NO_CHANGE.items():

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 from collections.abc import Iterable
 from contextlib import ExitStack, closing
 
@@ -10,7 +9,7 @@ from scenarios.bed import Bed, merged
 from scenarios.default_installs import IMAGES, Default
 from scenarios.trial import Trial
 
-from .install import generated_password
+from .install import login
 from .serving import CHARTS, FAST, MOST_RUNS, Result, client_of, entry_of, in_turns
 
 NAME = "bench-defaults"
@@ -18,14 +17,6 @@ NAME = "bench-defaults"
 SIZES: dict[str, dict[str, object]] = {"rocketmq": {"nameServers": {"count": 1}, "brokers": {"groups": 1, "commitLogFileMegabytes": 128}}}
 CLIENTS = {"rabbitmq": "rabbitmq-untyped"}
 WARM_UP_SECONDS = {"redis": 1, "rabbitmq": 10, "rocketmq": 30}
-
-
-def login(release: Default) -> str:
-    """The password, or the keys of RocketMQ's application user."""
-    secret = release.bed.api.get("secrets", release.namespace, f"{release.full_name}-application")
-    if not secret:
-        return generated_password(release)
-    return ":".join(base64.b64decode(secret["data"][key]).decode() for key in ("accessKey", "secretKey"))
 
 
 def compare(bed: Bed, chart: str, runs: int) -> list[Result]:
@@ -38,7 +29,7 @@ def compare(bed: Bed, chart: str, runs: int) -> list[Result]:
             own = merged({"imageRegistry": bed.registry, **SIZES.get(chart, {})}, values)
             release = Default(Trial(bed, NAME), namespace, "", values=own, chart_name=chart)
             release.succeed("install")
-            sides.append((entry_of(bed, namespace), login(release)))
+            sides.append((entry_of(bed, namespace), login(release, "application")))
         return in_turns(stack.enter_context(client_of(bed, CLIENTS.get(chart, chart))), sides, runs, WARM_UP_SECONDS[chart])
 
 
